@@ -15,18 +15,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code effects-agreed} of a member or a replica: the range, and a CRC-32C of it and of its owner. A running member syncs it only when
- * it creates it: the voters know what a power failure takes from its end, and an only voter needs just to know that nobody has deleted it.
- * That of an earlier owner of the directory fails the checksum.
+ * The file {@code effects-agreed}, which stores the range of the log in which a member's effects have matched the
+ * recorded digests. The range is followed by a CRC-32C over the range and the owner, so a file left by an earlier owner
+ * of the directory fails the checksum.
  *
- * @param owner differs between any two members that use one directory. A recovery keeps it, as it keeps the log
+ * <p>A running member syncs the file only when creating it. If a power failure loses later updates, the other voters
+ * can supply them, and a sole voter only needs to know that the file was not deleted.
+ *
+ * @param owner a number that differs between any two members that use the same directory; a recovery keeps it, just as
+ *     it keeps the log
  */
 public record AgreementFile(Disk disk, Path directory, long owner) implements AgreementStore {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
     private static final String NAME = "effects-agreed";
     private static final int BYTES = 3 * Long.BYTES + 2 * Integer.BYTES;
 
-    /** That of a hosted replica, whose directory no other log ever uses. */
+    /**
+     * Returns the file of a hosted replica. No owner is needed, because a replica's directory is never reused for
+     * another log.
+     */
     public static AgreementFile ofReplica(Disk disk, Path directory) {
         return new AgreementFile(disk, directory, 0);
     }
@@ -60,7 +67,7 @@ public record AgreementFile(Disk disk, Path directory, long owner) implements Ag
         }
     }
 
-    /** Sets the range durably, while the member does not run. */
+    /** Durably sets the range. Must be called only while the member is not running. */
     public void replace(Range agreed) throws StorageException {
         if (read().equals(Range.EMPTY) && agreed.equals(Range.EMPTY)) {
             return;
@@ -72,7 +79,10 @@ public record AgreementFile(Disk disk, Path directory, long owner) implements Ag
         }
     }
 
-    /** Forgets the range if the log has lost its end, since the recovered cluster will have other entries there. */
+    /**
+     * Clears the range if it extends beyond the end of the log, because the recovered cluster will have different
+     * entries at those indexes.
+     */
     public void beforeRecovery(long lastIndex) throws StorageException {
         if (read().last() > lastIndex) {
             replace(Range.EMPTY);
@@ -83,7 +93,7 @@ public record AgreementFile(Disk disk, Path directory, long owner) implements Ag
         try {
             writeFile(Disk.Mode.WRITE, agreed, syncs);
         } catch (NoSuchFileException first) {
-            // Others rely on a directory being durable if it exists.
+            // Create the directory durably, because other code assumes that an existing directory is durable.
             disk.createDurably(directory);
             writeFile(Disk.Mode.CREATE_NEW, agreed, true);
         }

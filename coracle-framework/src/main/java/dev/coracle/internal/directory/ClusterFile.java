@@ -27,23 +27,24 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The identity of a data directory: its cluster, node id and incarnation. Stored in the text file {@code cluster} as
- * {@code key=value} lines followed by a checksum, and always replaced as a whole. Immutable.
+ * The identity of a data directory: its cluster, node ID and incarnation. It is stored in the text file {@code cluster}
+ * as {@code key=value} lines followed by a checksum, and is always replaced as a whole. Immutable.
  *
  * @param dialect the cluster's wire and log format, fixed at its creation
- * @param clusterId the cluster's id, not 0
+ * @param clusterId the cluster's ID, never 0
  * @param clusterName the cluster's name
- * @param id the node's id
- * @param incarnation the directory's random id, not 0
+ * @param id the node's ID
+ * @param incarnation the directory's random ID, never 0
  * @param state the node's membership state
  * @param address the node's last address
- * @param firstMembers the cluster's initial members if this node was one of them, otherwise empty. In raft-rs's
- *     dialect: this node's initial configuration, which comes from its ticket if it joined
- * @param peers the last known addresses by id, used until the log is read
- * @param confirmed the incarnations that this node confirmed, by id; it must never accept different ones
- * @param past the former members; only for raft-rs's dialect, whose snapshots do not record them
+ * @param firstMembers the cluster's initial members if this node was one of them, and otherwise empty; in raft-rs's
+ *     dialect, this node's initial configuration, which comes from its ticket if it joined
+ * @param peers the last known addresses by ID, used until the log is read
+ * @param confirmed the incarnations that this node has confirmed, by ID; it must never accept different ones
+ * @param past the former members; used only in raft-rs's dialect, whose snapshots do not record them
  * @param floor the lowest version that may run in this directory
- * @param kind what the cluster runs; {@link Kinds#NONE} if an older version wrote the file last
+ * @param kind the kind of application that the cluster runs, or {@link Kinds#NONE} if an older version wrote the file
+ *     last
  * @param founding how this node bootstrapped the cluster
  */
 public record ClusterFile(
@@ -62,16 +63,20 @@ public record ClusterFile(
         String kind,
         Founding founding) {
     /**
-     * Shows that a cluster is new, so that it may require a level without an operator. An older release drops the keys that it does not
-     * know when it rewrites the file.
+     * Evidence that no older release has run in a cluster, which allows the cluster to require a format level without
+     * an operator. It works because an older release drops unknown keys when it rewrites the cluster file.
      *
-     * @param founders the number of initial members; 0 if this node was not one of them, or if a release below level 8 wrote the file
-     * @param level the lowest level of any release that wrote the file
+     * @param founders the number of initial members; 0 if this node was not one of them, or if a release below level 8
+     *     wrote the file
+     * @param level the lowest format level of any release that wrote the file
      */
     public record Founding(int founders, int level) {
         public static final Founding NONE = of(0);
 
-        /** Returns the founding by a release of level 8, which stores and reports no level. */
+        /**
+         * Returns the record for a cluster that was bootstrapped by a release of level 8, which neither stores nor
+         * reports its level here.
+         */
         public static Founding of(int founders) {
             return new Founding(founders, Version.RECORDED_EFFECTS.level());
         }
@@ -80,8 +85,8 @@ public record ClusterFile(
     /**
      * The record of former members.
      *
-     * @param removed the ids of removed members
-     * @param nextId an id above all member ids that this node has seen; at least 1
+     * @param removed the IDs of removed members
+     * @param nextId an ID that is higher than all member IDs that this node has seen; at least 1
      */
     public record Past(SortedSet<Long> removed, long nextId) {
         public static final Past NONE = new Past(Collections.emptySortedSet(), 1);
@@ -93,13 +98,13 @@ public record ClusterFile(
 
     /** A node's membership state. */
     public enum State {
-        /** Has never participated: it has not voted, and its log does not count. */
+        /** The node has never participated in Raft. It has not voted, and its log does not count. */
         NEW,
-        /** Participates, but its own log does not list it as a member yet. */
+        /** The node participates in Raft, but its own log does not list it as a member yet. */
         JOINING,
-        /** Is a member. */
+        /** The node is a member of the cluster. */
         MEMBER,
-        /** Has left or was removed. */
+        /** The node has left the cluster or was removed. */
         LEFT
     }
 
@@ -108,9 +113,9 @@ public record ClusterFile(
     private static final String TEMPORARY = NAME + ".tmp";
 
     /**
-     * The highest format. A floor is written in a format that keeps out the releases and tools that would ignore the floor or misread the
-     * directory: 2 for level 3, 3 for checkpoints, 4 for level 5 (which adds {@code on-disk}), 5 for levels 6 and 7, 6 for level 8, and 7
-     * for level 9.
+     * The latest file format. The format that is written depends on the directory's minimum version, so that releases
+     * and tools that would ignore that minimum or misread the directory refuse the file: 2 for level 3, 3 for
+     * checkpoints, 4 for level 5 (which adds {@code on-disk}), 5 for levels 6 and 7, 6 for level 8, and 7 for level 9.
      */
     private static final int FORMAT = 7;
 
@@ -149,7 +154,7 @@ public record ClusterFile(
         return with(state, address, peers, confirmed, newPast);
     }
 
-    /** Returns a copy whose floor covers a version. */
+    /** Returns a copy whose minimum version is at least the given version. */
     public ClusterFile withFloor(Version version) {
         return new ClusterFile(
                 dialect,
@@ -270,7 +275,10 @@ public record ClusterFile(
         }
     }
 
-    /** The lowest format that holds the floor. Versions below the floor refuse it, and ask for a newer one. */
+    /**
+     * Returns the lowest file format that can represent the directory's minimum version. Older releases refuse that
+     * format, and tell the operator to use a newer release.
+     */
     private int format() {
         if (floor.covers(Version.NORMALIZED_EFFECTS)) {
             return FORMAT;
@@ -415,7 +423,7 @@ public record ClusterFile(
                 : floor;
     }
 
-    /** The dialect's name in files and messages: {@code native} or {@code raft-rs}. */
+    /** Returns a dialect's name in files and messages: {@code native} or {@code raft-rs}. */
     public static String dialectText(Dialect dialect) {
         return dialect.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
@@ -436,8 +444,8 @@ public record ClusterFile(
     }
 
     /**
-     * Returns whether the cluster was founded with the incarnation of each initial member, so that no id needs a confirmation.
-     * In no other case does a node confirm its own id.
+     * Returns whether the cluster was bootstrapped with the incarnations of all initial members, in which case no
+     * member ID needs to be confirmed. Only then does the file list the node's own ID as confirmed.
      */
     public boolean knowsAllFounders() {
         return confirmed.containsKey(id);

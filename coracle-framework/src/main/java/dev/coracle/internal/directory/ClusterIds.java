@@ -18,34 +18,40 @@ public final class ClusterIds {
 
     private ClusterIds() {}
 
-    /** The id of an empty cluster created by one founder: not 0, and without the mark. */
+    /**
+     * Returns the ID for a new, empty cluster that one founder creates. The ID is never 0, and never looks like that of
+     * a restored cluster.
+     */
     public static long founded(long nowMillis, long random) {
         long id = time(nowMillis) | (random & ~TIME_MASK);
         return id == 0 ? 1 : id;
     }
 
-    /** Never negative, whereas the mark is. */
+    /**
+     * Returns the timestamp bits of an ID. The result is never negative, which distinguishes it from the IDs of
+     * restored clusters.
+     */
     private static long time(long millis) {
         return (millis << 20) & TIME_MASK & Long.MAX_VALUE;
     }
 
     /**
-     * Returns whether a cluster was founded during the lifetime of another one. For an id without a timestamp, the
-     * chance of a false positive is 1 in 200,000 per day of that lifetime.
+     * Returns whether a cluster was bootstrapped during the lifetime of another cluster. For an ID without a timestamp,
+     * the chance of a false positive is 1 in 200,000 per day of that lifetime.
      *
-     * @param older an id from {@link #founded}
+     * @param older the other cluster's ID, which must come from {@link #founded}
      */
     public static boolean isFoundedAfter(long clusterId, long older, long nowMillis) {
         long founded = clusterId & TIME_MASK;
         return founded > older && founded <= time(nowMillis);
     }
 
-    /** The id of a cluster created from another cluster's data. */
+    /** Returns the ID for a cluster that is restored or recovered from another cluster's data. */
     public static long restored(long random) {
         return RESTORED_MARK | (random & ~MARK_MASK);
     }
 
-    /** Returns whether a cluster was created by restore or recover. */
+    /** Returns whether a cluster was created by a restore or a recovery. */
     public static boolean isRestored(long clusterId) {
         return (clusterId & MARK_MASK) == RESTORED_MARK;
     }

@@ -30,46 +30,63 @@ public final class DataDirectory implements AutoCloseable {
     /** A disk with less free space counts as full. */
     private static final int FULL_BYTES = 64 << 10;
 
-    /** Null for an in-memory node, as are {@link #parts} and {@link #locks}. */
+    /** The disk, or null for an in-memory node, in which case {@link #parts} and {@link #locks} are null too. */
     private final @Nullable Disk disk;
 
     private final Path path;
     private final String logName;
     private final @Nullable DirectoryParts parts;
 
-    /** Guarded by this. */
+    /** The directory's file locks. Guarded by {@code this}. */
     private final @Nullable DirectoryLocks locks;
 
     private final StartRecorder starts;
 
-    /** Written while synchronized. Volatile, because requests read it and must not wait for a hanging disk. */
+    /**
+     * The contents of the cluster file, or null if there is none. Written while holding {@code this}. Volatile, so that
+     * requests can read it without waiting for a hanging disk.
+     */
     private volatile @Nullable ClusterFile file;
 
-    /** Set while a member that joined as a voter awaits its promotion. */
+    /** The marker that is set while a member that joined in order to vote awaits its promotion. */
     private final MarkerFile awaitsVote;
 
-    /** Set from a host's join until the groups have replaced the replicas of the hosts that were lost before. */
+    /**
+     * The marker that is set from when a host joins until the groups have replaced the replicas of previously lost
+     * hosts.
+     */
     private final MarkerFile awaitsCopies;
 
-    /** Set before a founder's cluster file is written; its value is {@link #stoppedBy}. */
+    /**
+     * The marker of a node that bootstrapped its cluster alone. It is set before the cluster file is written, and its
+     * value is {@link #stoppedBy}.
+     */
     private final MarkerFile founder;
 
-    /** Set from before a restore's first write until its last, the cluster file. Data may be deleted meanwhile. */
+    /**
+     * The marker of an unfinished restore, whose data may be deleted. It is set before the restore's first write, and
+     * cleared after the cluster file is written.
+     */
     private final MarkerFile restoring;
 
-    /** Set while other members are known to have the first level; its value lists their ids. */
+    /** The marker that lists the IDs of other members that are known to run format level 1. */
     private final MarkerFile firstLevel;
 
-    /** Set while an empty directory waits for its cluster; its value is {@link #promisedIncarnation}. */
+    /**
+     * The marker that is set while an empty directory waits to bootstrap or join a cluster. Its value is
+     * {@link #promisedIncarnation}.
+     */
     private final MarkerFile waiting;
 
-    /** Its value is the id of the cluster, a hyphen, and {@link #lastBackupMillis}. */
+    /**
+     * The marker that records the last backup. Its value is the cluster ID, a hyphen, and {@link #lastBackupMillis}.
+     */
     private final MarkerFile lastBackup;
 
-    /** Guarded by this. */
+    /** Whether the directory has been closed. Guarded by {@code this}. */
     private boolean closed;
 
-    /** What {@link #close} leaves the directory locked for. Guarded by this. */
+    /** The future that must complete before {@link #close} unlocks the directory. Guarded by {@code this}. */
     private CompletableFuture<?> lastWriter = CompletableFuture.completedFuture(true);
 
     private DataDirectory(
@@ -134,7 +151,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** See {@link DirectoryLocks#lockParts}. */
+    /** Locks the subdirectories that are links or mount points. See {@link DirectoryLocks#lockParts}. */
     public synchronized void lockParts(boolean onDisk) throws StartException, StorageException {
         if (locks != null) {
             locks.lockParts(onDisk);
@@ -148,14 +165,15 @@ public final class DataDirectory implements AutoCloseable {
                         .forEach(marker -> marker.recognize(name));
             }
             if (waiting.value() != null) {
-                // The process that wrote it may have been killed before its sync.
+                // Sync the marker, because the process that created it may have crashed before syncing it.
                 storage.syncDirectory(path);
             }
         } catch (IOException e) {
             throw ClusterFile.ioFailure("list", path, e);
         }
         if (file != null && isRestoring()) {
-            // A restore was killed right after its last write, which must be durable before the marker is removed.
+            // A restore crashed right after writing the cluster file. Make that file durable before removing the
+            // marker.
             file.write(storage, path);
             restoring.set(null);
         }
@@ -165,12 +183,15 @@ public final class DataDirectory implements AutoCloseable {
         return path;
     }
 
-    /** The free space on the fullest of the volumes that hold the directory and its parts, or -1 if it is unknown. */
+    /**
+     * Returns the free space on the fullest of the volumes that hold the directory and its subdirectories, or -1 if
+     * unknown.
+     */
     public long usableBytes() {
         return parts == null ? -1 : parts.usableBytes();
     }
 
-    /** Tells whether a failure to write the cluster file may be due to a lack of space. */
+    /** Returns whether the disk is nearly full, which may explain a failure to write the cluster file. */
     public boolean isFull() {
         try {
             return disk != null && disk.usableSpace(path) < FULL_BYTES;
@@ -187,12 +208,12 @@ public final class DataDirectory implements AutoCloseable {
         return path.resolve(DirectoryParts.SNAPSHOTS);
     }
 
-    /** The cluster file; null if the directory holds no member. */
+    /** Returns the cluster file, or null if the directory holds no member. */
     public @Nullable ClusterFile file() {
         return file;
     }
 
-    /** The cluster file of a directory that holds a member. */
+    /** Returns the cluster file. The directory must hold a member. */
     public ClusterFile member() {
         return Objects.requireNonNull(file);
     }
@@ -231,18 +252,19 @@ public final class DataDirectory implements AutoCloseable {
         return changed;
     }
 
-    /** Durably raises the lowest version that may run here. */
+    /** Durably raises the lowest version that may run in this directory. */
     public synchronized void raiseFloor(Version floor) throws StorageException {
         requireOpen();
         ClusterFile raised = member().withFloor(floor);
         if (disk != null) {
-            // Even if nothing changes: an earlier process may have been killed before its write was durable.
+            // Write the file even if nothing changes, because an earlier process may have crashed before its write was
+            // durable.
             raised.write(disk, path);
         }
         file = raised;
     }
 
-    /** The members that were last seen with {@link Version#FIRST_LEVEL}. */
+    /** Returns the IDs of the members that were last seen running {@link Version#FIRST_LEVEL}. */
     public List<Long> firstLevelMembers() {
         return Stream.of(Objects.requireNonNullElse(firstLevel.value(), "").split(",", -1))
                 .filter(id -> id.matches("[0-9a-f]{1,16}"))
@@ -258,7 +280,10 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** When this cluster's last backup was completed, in milliseconds since 1970; 0 if none is recorded. */
+    /**
+     * Returns the time at which this cluster's last backup was completed, in milliseconds since the Unix epoch, or 0 if
+     * none is recorded.
+     */
     public long lastBackupMillis() {
         String value = lastBackup.value();
         return value != null && value.matches(Long.toHexString(member().clusterId()) + "-\\d{1,18}")
@@ -296,7 +321,10 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Returns whether this member created its cluster alone and empty, so that it may prove to be a duplicate. */
+    /**
+     * Returns whether this member bootstrapped its cluster alone from an empty directory. Such a cluster may turn out
+     * to be a duplicate of an existing one.
+     */
     public boolean isFounder() {
         return founder.value() != null;
     }
@@ -307,7 +335,10 @@ public final class DataDirectory implements AutoCloseable {
         founder.set(isFounder ? "" : null);
     }
 
-    /** The id of the cluster whose call has stopped this founder, in hexadecimal; null if there is none. */
+    /**
+     * Returns the hexadecimal ID of the cluster whose call stopped this member as a duplicate founder, or null if there
+     * is none.
+     */
     public @Nullable String stoppedBy() {
         String other = founder.value();
         return other == null || other.isEmpty() ? null : other;
@@ -319,15 +350,18 @@ public final class DataDirectory implements AutoCloseable {
         founder.set(clusterId);
     }
 
-    /** The incarnation that this empty directory has told others, who may have founded a cluster with it; 0 for none. */
+    /**
+     * Returns the incarnation that this empty directory has reported to other processes, which may have bootstrapped a
+     * cluster with it, or 0 for none.
+     */
     public long promisedIncarnation() {
         String value = waiting.value();
         return value != null && value.matches("[0-9a-f]{1,16}") ? Long.parseUnsignedLong(value, 16) : 0;
     }
 
     /**
-     * Durably sets {@link #promisedIncarnation}. It must be 0 again before a node runs here: otherwise the directory could
-     * claim that node's id again after losing its other files.
+     * Durably sets {@link #promisedIncarnation}. The value must be reset to 0 before a node runs here. Otherwise the
+     * directory could claim that node's ID again after losing its other files.
      */
     public synchronized void setPromisedIncarnation(long incarnation) throws StorageException {
         requireOpen();
@@ -362,10 +396,10 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Durably records a start.
+     * Durably records a start in the directory's start history.
      *
-     * @param random the random part of the start's id
-     * @return the ids of the latest starts, ending with this one; empty if they cannot be written, so that a full or
+     * @param random the random part of the start's ID
+     * @return the IDs of the latest starts, ending with this one; empty if they cannot be written, so that a full or
      *     read-only disk does not prevent the start
      */
     public List<Long> recordStart(long random) {
@@ -382,7 +416,7 @@ public final class DataDirectory implements AutoCloseable {
         return parts != null && parts.holdsSnapshot();
     }
 
-    /** Returns whether there is a log of this node's kind. */
+    /** Returns whether the directory has a log of the kind that this node is configured to use. */
     public boolean holdsLog() throws StorageException {
         return parts != null && parts.holdsLog();
     }
@@ -402,7 +436,10 @@ public final class DataDirectory implements AutoCloseable {
         file = null;
     }
 
-    /** Delays the unlocking, because a state machine that hangs could overwrite the files of the next member. */
+    /**
+     * Delays unlocking the directory until {@code released} completes, because a hung state machine could otherwise
+     * overwrite the next member's files.
+     */
     public synchronized void keepLockedUntil(CompletableFuture<?> released) {
         lastWriter = released;
     }

@@ -22,7 +22,7 @@ final class DirectoryLocks {
     private final Disk disk;
     private final Path path;
 
-    /** The lock of the directory itself is the last, and so is released last. */
+    /** The locks that are held. The lock of the data directory itself comes last, so that it is released last. */
     private final List<DiskFile> held = new ArrayList<>();
 
     /** Creates the directory if it is missing, and locks it. */
@@ -38,10 +38,11 @@ final class DirectoryLocks {
     }
 
     /**
-     * Locks the parts that are links or mount points. Two members that shared one would delete each other's files. The log has
-     * a lock of its own.
+     * Locks the subdirectories that are links or mount points, because two members that shared one would delete each
+     * other's files. The log has its own lock.
      *
-     * @param onDisk whether the member has a machine on disk; otherwise {@code state} may be the user's own
+     * @param onDisk whether the member has a disk-based state machine; if not, the {@code state} directory may belong
+     *     to the user
      */
     void lockParts(boolean onDisk) throws StartException, StorageException {
         // Snapshots and checkpoints may share a directory.

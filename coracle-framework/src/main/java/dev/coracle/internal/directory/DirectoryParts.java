@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class DirectoryParts {
     private static final String TEMPORARY_SUFFIX = ".tmp";
 
-    /** Stands between the name of a file that was set aside and the id of its member. */
+    /** The infix between the name of a file that was set aside and the ID of its former member. */
     private static final String LEFT = ".left-";
 
     /** The suffix of the file next to a log that records how much of the log is durable. */
@@ -49,7 +49,10 @@ final class DirectoryParts {
         this.isHost = isHost;
     }
 
-    /** Refuses a link whose target is missing, which would pass for an empty part. Warns of files that are links. */
+    /**
+     * Refuses a subdirectory that is a dangling link, which would otherwise look empty. Also warns about files that are
+     * links.
+     */
     void checkLinks() throws StorageException {
         try {
             for (String name : List.of(logName, SNAPSHOTS, Checkpoints.NAME)) {
@@ -97,7 +100,10 @@ final class DirectoryParts {
         }
     }
 
-    /** A host's log has folders even if its journal is gone. */
+    /**
+     * Returns whether there is a log. For a host, checks the journal, because the log's other subdirectories remain
+     * even if the journal is gone.
+     */
     boolean holdsLog() throws StorageException {
         return holdsFiles(isHost ? new HostLayout(path).journal() : path.resolve(logName));
     }
@@ -151,7 +157,8 @@ final class DirectoryParts {
                     } else {
                         List<Path> targets = linkTargets();
                         Directories.setAside(disk, from, to, suffix);
-                        // Another part may be a link into this one, and has been moved with it.
+                        // Recreate link targets. Another subdirectory may link into this one, in which case its target
+                        // has just been moved.
                         for (Path target : targets) {
                             disk.createDurably(target);
                         }
@@ -164,7 +171,7 @@ final class DirectoryParts {
         }
     }
 
-    /** Where those parts lead that are links. */
+    /** Returns the targets of those subdirectories that are symbolic links. */
     private List<Path> linkTargets() throws IOException {
         List<Path> targets = new ArrayList<>();
         for (String name : withHostParts(WAL, OTHER_LOG, SNAPSHOTS, Checkpoints.NAME, WorkingDirectory.NAME)) {
@@ -185,7 +192,7 @@ final class DirectoryParts {
         return free;
     }
 
-    /** The given names, after the subdirectories that only a host has. */
+    /** Returns the given names, preceded by the host-only subdirectories if this is a host's directory. */
     private List<String> withHostParts(String... names) {
         return Stream.concat(isHost ? Stream.of(HostLayout.GROUPS) : Stream.empty(), Stream.of(names))
                 .toList();

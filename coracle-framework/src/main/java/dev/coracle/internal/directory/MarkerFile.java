@@ -8,12 +8,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A flag of a data directory, stored as an empty file named {@code NAME} or {@code NAME.VALUE}. Older versions ignore
- * such a file, whereas they would drop a new line in the cluster file. Changing the value is a rename, so it is atomic
- * and needs no space. The caller serializes changes; reading never blocks.
+ * A persistent flag in a data directory, stored as an empty file named {@code NAME} or {@code NAME.VALUE}. Older
+ * versions ignore such a file, whereas they would drop a new line in the cluster file. Changing the value is a rename,
+ * so it is atomic and needs no free space. The caller must serialize changes. Reading never blocks.
  */
 final class MarkerFile {
-    /** Null for a member in memory. */
+    /** The disk, or null for an in-memory member. */
     private final @Nullable Disk disk;
 
     private final Path directory;
@@ -26,7 +26,7 @@ final class MarkerFile {
         this.name = name;
     }
 
-    /** Takes the value from a file name, if the file is this marker. */
+    /** Loads this marker's value from a file name, if the file belongs to this marker. */
     void recognize(String fileName) {
         if (fileName.equals(name)) {
             value = "";
@@ -35,7 +35,7 @@ final class MarkerFile {
         }
     }
 
-    /** Null if the marker is not set; empty if it is set without a value. */
+    /** Returns the marker's value, which is null if the marker is not set, and empty if it is set without a value. */
     @Nullable
     String value() {
         return value;

@@ -23,25 +23,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code shape}: the {@link Shape} with which a directory was last started. It only guards against mistakes, so
- * a member also starts if the file is damaged or cannot be written.
+ * The file {@code shape}, which stores the codec schema ({@link Shape}) with which a directory was last started. The
+ * file only guards against mistakes, so a member starts even if it is corrupt or cannot be written.
  */
 public final class ShapeFile {
     static final String NAME = "shape";
 
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** Far more than any application's types need. */
+    /** The maximum file size, which is far more than any application's schema needs. */
     private static final int MAX_BYTES = 16 << 20;
 
     private final Disk disk;
     private final DataDirectory directory;
     private final Path path;
 
-    /** This start's shape; null if the file needs no change. */
+    /** The schema to store for this start, or null if the file needs no change. */
     private volatile @Nullable Shape changed;
 
-    /** The earlier shape, if this start has removed a part of it. */
+    /** The previous schema if this start has removed parts of it, as in a rollback. Otherwise null. */
     private volatile @Nullable Shape beforeRollback;
 
     public ShapeFile(Disk disk, DataDirectory directory) {
@@ -49,8 +49,9 @@ public final class ShapeFile {
     }
 
     /**
-     * The file {@code shape-TYPE}, for a host's groups of one type. Capitals and dots are escaped, because a file system may
-     * ignore case, and a name that ends in {@code .tmp} would be another type's temporary file.
+     * Returns the file {@code shape-TYPE}, for a host's groups of one type. Capital letters and dots in the name are
+     * escaped, because a file system may ignore case, and a name that ends in {@code .tmp} would clash with another
+     * type's temporary file.
      */
     public static ShapeFile ofType(Disk disk, DataDirectory directory, String type) {
         String escaped =
@@ -64,7 +65,10 @@ public final class ShapeFile {
         this.path = directory.path().resolve(name);
     }
 
-    /** Refuses codecs that would misread the directory. Precedes the start's record. */
+    /**
+     * Refuses to start with codecs that would misread the directory's data. Must be called before the start is recorded
+     * in the start history.
+     */
     public void check(Settings<?, ?, ?> settings) throws StartException, StorageException {
         if (settings.inMemory) {
             return;
@@ -78,7 +82,8 @@ public final class ShapeFile {
             if (stored != null && directory.holdsAnyLog()) {
                 requireCompatible(stored, shape, settings);
                 if (!settings.namedCodecs.isEmpty()) {
-                    // No start decodes their values, so none finds out whether a removed part is in use.
+                    // Keep removed parts in the schema. The values of named codecs are not decoded at startup, so it is
+                    // unknown whether a removed part is still in use.
                     Shape union = ShapeUnion.of(stored, shape);
                     changed = union.equals(stored) ? null : union;
                     return;
@@ -91,7 +96,10 @@ public final class ShapeFile {
         changed = shape;
     }
 
-    /** Pending events outlive a deployment. On a host, any type with effects may have those of any topic. */
+    /**
+     * Returns the additional codecs to check, including those of topics, because pending events survive a deployment.
+     * On a host, any group type with effects may have events of any topic.
+     */
     private static Map<String, Codec<?>> furtherCodecsOf(Settings<?, ?, ?> settings) {
         Map<String, Codec<?>> codecs = new HashMap<>(settings.namedCodecs);
         if (settings.hasEffects()) {
@@ -101,12 +109,18 @@ public final class ShapeFile {
         return codecs;
     }
 
-    /** Stores the checked shape. Called just before the node runs, so that a start that fails earlier leaves no trace. */
+    /**
+     * Stores the checked schema. Called just before the node runs, so that a start that fails earlier leaves the file
+     * unchanged.
+     */
     public void store() {
         write(changed);
     }
 
-    /** Undoes a rollback's {@link #store}: the data seems to use a removed part, whose place must not be reused. */
+    /**
+     * Restores the schema from before a rollback, undoing {@link #store}. The data appears to use a removed part, whose
+     * position must not be reused.
+     */
     public void onUndecodableData() {
         write(beforeRollback);
     }
@@ -123,7 +137,8 @@ public final class ShapeFile {
             LOG.warn("{} accepts these changes, and can be removed now: {}", setting, text);
         } else if (changes.stream().noneMatch(ShapeChanges.Change::moved)
                 && StartHistory.wasLastWrittenByOlderVersion(disk, directory.path())) {
-            // An unrecorded rollback and a different addition look like a changed type.
+            // Only warn. The older version did not update the file, and an unrecorded rollback followed by a different
+            // addition looks like a changed type.
             LOG.warn(
                     "{} may be outdated, since an older Coracle ran here, so these changes are accepted: {}",
                     path,

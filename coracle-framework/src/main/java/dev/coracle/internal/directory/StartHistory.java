@@ -10,16 +10,17 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The latest starts of a data directory. They distinguish it from its copies, since neither knows the other's later
- * starts. The upper half of a start's id is a counter with an arbitrary origin, and the lower half is random.
+ * The IDs of a data directory's latest starts. They distinguish the directory from its copies, since neither has the
+ * other's later starts. The upper half of a start's ID is a counter with an arbitrary initial value, and the lower half
+ * is random.
  *
  * <p>The file {@code starts} is overwritten in place, so that a start needs no free disk space. Its first two slots are
- * written alternately; older versions know only these. They share a physical block, which a crash may damage as a
- * whole, so each write is repeated in a third slot in the next block after it is synced.
+ * written alternately, and older versions know only these. They share a physical block, which a crash may corrupt as a
+ * whole. After each write has been synced, it is therefore repeated in a third slot in the next block.
  *
- * @param generation the number of writes; the slot with the highest one is valid
- * @param admitted the number of ids up to the last one that another member is known to have admitted
- * @param ids oldest first, at most {@value #MAX_STARTS}
+ * @param generation the number of writes; the slot with the highest generation is the current one
+ * @param admitted the number of IDs up to and including the last start that another member is known to have admitted
+ * @param ids the start IDs, oldest first, and at most {@value #MAX_STARTS}
  */
 public record StartHistory(long generation, int admitted, List<Long> ids) {
     static final String NAME = "starts";
@@ -27,12 +28,15 @@ public record StartHistory(long generation, int admitted, List<Long> ids) {
     static final int MAX_STARTS = 32;
 
     /**
-     * The room reserved for starts that no member may have seen. Further ones do not evict admitted starts: a member in
-     * a crash loop must keep the start that the others remember.
+     * The number of history entries reserved for starts that no other member is known to have admitted. Further such
+     * starts do not evict admitted ones, because a member in a crash loop must keep the start that the others remember.
      */
     private static final int MAX_UNKNOWN = 8;
 
-    /** The maximum age of a start that counts as evicted. Small, since older versions' ids are entirely random. */
+    /**
+     * The maximum distance from the oldest recorded start at which a missing start counts as evicted. It is small
+     * relative to the ID range, because the IDs of older versions are entirely random.
+     */
     private static final int MAX_EVICTED_AGE = 1 << 20;
 
     private static final long COUNT_UNIT = 1L << Integer.SIZE;
@@ -73,7 +77,7 @@ public record StartHistory(long generation, int admitted, List<Long> ids) {
         return file.read(bytes, position) == SLOT_BYTES ? decode(bytes.flip()) : EMPTY;
     }
 
-    /** Writes this to a directory, durably. */
+    /** Durably writes this history to a directory. */
     void write(Disk disk, Path directory) throws IOException {
         Path path = directory.resolve(NAME);
         boolean exists = disk.exists(path);
@@ -88,14 +92,17 @@ public record StartHistory(long generation, int admitted, List<Long> ids) {
         }
     }
 
-    /** The id of the next start. */
+    /** Returns the ID for the next start. */
     long nextId(long random) {
         return ids.isEmpty()
                 ? random
                 : ((ids.get(ids.size() - 1) + COUNT_UNIT) & -COUNT_UNIT) | (random & (COUNT_UNIT - 1));
     }
 
-    /** Returns whether a start may belong to a history: it is among the ids, or old enough to have been evicted. */
+    /**
+     * Returns whether a start may belong to a history, because it is among the IDs or is old enough to have been
+     * evicted.
+     */
     public static boolean mayInclude(List<Long> ids, long start) {
         int age = (int) (ids.get(0) >>> Integer.SIZE) - (int) (start >>> Integer.SIZE);
         return ids.contains(start) || (ids.size() == MAX_STARTS && age > 0 && age <= MAX_EVICTED_AGE);

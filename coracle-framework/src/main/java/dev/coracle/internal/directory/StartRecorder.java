@@ -13,12 +13,15 @@ import org.slf4j.LoggerFactory;
 final class StartRecorder {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** Null for an in-memory node. */
+    /** The disk, or null for an in-memory node. */
     private final @Nullable Disk disk;
 
     private final Path path;
 
-    /** Null if it cannot be written, or the directory is closed. Guarded by this, like {@link #closed}. */
+    /**
+     * The current history, or null if it could not be written or the directory is closed. Guarded by {@code this}, as
+     * is {@link #closed}.
+     */
     private @Nullable StartHistory starts;
 
     private boolean closed;
@@ -55,7 +58,7 @@ final class StartRecorder {
             starts = starts.withAdmitted();
             starts.write(disk, path);
         } catch (IOException e) {
-            // The record only matters after many starts that no member admitted.
+            // A failure is harmless unless many starts follow that no member admits.
             LOG.debug("{} cannot be written", path.resolve(StartHistory.NAME), e);
         }
     }

@@ -28,7 +28,10 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 
-/** A host's groups as its files have them, with the catalogue at the stored commit index. Reading changes no file. */
+/**
+ * A read-only view of a host's groups as stored in its data directory, with the catalogue as of the stored commit
+ * index.
+ */
 public final class StoredHost {
     private final Path directory;
     private final ClusterFile file;
@@ -46,9 +49,9 @@ public final class StoredHost {
     }
 
     /**
-     * Reads the shared log, and replays the root group.
+     * Reads the host's shared log, and replays the root group.
      *
-     * @throws StorageException if either is damaged, or the cluster file is missing
+     * @throws StorageException if the shared log or the root group is corrupt, or the cluster file is missing
      */
     public static StoredHost read(Disk disk, Path directory) throws StorageException {
         ClusterFile file = ClusterFile.read(disk, directory);
@@ -105,7 +108,7 @@ public final class StoredHost {
         return file;
     }
 
-    /** What there is to say besides, such as a torn tail. */
+    /** Returns remarks about the files, such as a torn write at the end of the log. */
     public List<String> notes() {
         return contents.notes();
     }
@@ -118,12 +121,14 @@ public final class StoredHost {
         return catalogue.state();
     }
 
-    /** The version that the hosts require, also by entries that are not known to be committed. */
+    /**
+     * Returns the version that the hosts require, including requirements in entries that are not known to be committed.
+     */
     public Version required() {
         return required;
     }
 
-    /** The names of the groups that have a replica here, in the order of their creation. */
+    /** Returns the names of the groups that have a replica on this host, in order of creation. */
     public List<String> groups() {
         return catalogue().groupsOn(file.id()).stream()
                 .sorted(Comparator.comparingLong(GroupRow::id))
@@ -131,7 +136,7 @@ public final class StoredHost {
                 .toList();
     }
 
-    /** The row of one of the {@link #groups}. */
+    /** Returns the catalogue row of one of the {@link #groups}. */
     public GroupRow row(String group) {
         GroupRow row = catalogue().group(group);
         if (row == null) {
@@ -140,7 +145,7 @@ public final class StoredHost {
         return row;
     }
 
-    /** This host's replica of one of the {@link #groups}. */
+    /** Returns this host's replica of one of the {@link #groups}. */
     public ReplicaRow replica(String group) {
         ReplicaRow replica = row(group).replicaOn(file.id());
         if (replica == null) {
@@ -154,9 +159,9 @@ public final class StoredHost {
     }
 
     /**
-     * The log of one of the {@link #groups}.
+     * Returns the log of one of the {@link #groups}.
      *
-     * @throws StorageException if its files are missing or damaged
+     * @throws StorageException if the log's files are missing or corrupt
      */
     public LogContents log(String group) throws StorageException {
         try {
@@ -166,7 +171,7 @@ public final class StoredHost {
         }
     }
 
-    /** One line about one of the {@link #groups}. */
+    /** Returns a one-line summary of one of the {@link #groups}. */
     public String describe(String group) {
         String text = "type " + row(group).traits().type() + ", in " + directory.relativize(directoryOf(group));
         try {
@@ -179,7 +184,7 @@ public final class StoredHost {
         }
     }
 
-    /** The error for a name that is not among the {@link #groups}. */
+    /** Returns the error message for a name that is not among the {@link #groups}. */
     public String noSuchGroup(String group) {
         int shards = catalogue().shards().getOrDefault(group, 0);
         return Ids.nameOf(file.id()) + " in " + directory + " has no replica of a group \"" + group + "\""

@@ -65,7 +65,7 @@ public final class StoredMembers {
         return members.state;
     }
 
-    /** The configuration after the entries applied so far. */
+    /** Returns the configuration after the entries applied so far. */
     public ConfState state() {
         return state;
     }

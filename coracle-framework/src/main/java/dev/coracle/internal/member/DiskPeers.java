@@ -15,9 +15,15 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 
-/** Answers the questions of a machine on disk from the members' versions, and from reports that are assembled after it. */
+/**
+ * Provides a disk-based state machine with information about the other members, based on their reported versions and
+ * status. The status collector is passed as a supplier because it is created later.
+ */
 final class DiskPeers implements OtherMembers {
-    /** Longer than the pause between two rounds of asking for versions. */
+    /**
+     * The number of election timeouts to wait for a majority's versions. It exceeds the interval between two polls for
+     * versions.
+     */
     private static final int WAIT_ELECTION_TIMEOUTS = 4;
 
     private final NodeSlot node;
@@ -25,7 +31,10 @@ final class DiskPeers implements OtherMembers {
     private final Supplier<ReportCollector> reports;
     private final Timing timing;
 
-    /** Whether {@link #awaitsMajority} has found a leader and no majority, and since when. */
+    /**
+     * Whether {@link #awaitsMajority} last found a leader but too few known versions. The next field holds the time
+     * since when.
+     */
     private boolean waiting;
 
     private long waitingSinceNanos;
@@ -37,7 +46,7 @@ final class DiskPeers implements OtherMembers {
         this.timing = timing;
     }
 
-    /** If there is a leader, a majority runs. */
+    /** Waits only while there is a leader, which shows that a majority is running and can respond. */
     @Override
     public boolean awaitsMajority() {
         if (!waiting) {
@@ -71,7 +80,10 @@ final class DiskPeers implements OtherMembers {
                                 failure -> {}));
     }
 
-    /** Counts the other voters that keep up with another leader and warn of nothing. */
+    /**
+     * Returns whether the other voters form a healthy majority: they follow a leader other than this member, are ready,
+     * and report no warnings.
+     */
     private boolean hasMajorityWithoutThis(List<MemberReport> all) {
         RaftNode running = node.get();
         if (running == null) {

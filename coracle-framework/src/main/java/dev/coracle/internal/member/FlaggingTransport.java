@@ -4,7 +4,10 @@ import dev.coracle.internal.state.SkippedEntries;
 import dev.coracle.node.Transport;
 import dev.coracle.raft.Message;
 
-/** Tells new members which of the entries that they get were skipped; see {@link SkippedEntries#flaggedFor}. */
+/**
+ * A transport wrapper that flags skipped entries when they are sent to new members. See
+ * {@link SkippedEntries#flaggedFor}.
+ */
 record FlaggingTransport(Transport next, SkippedEntries skips) implements Transport {
     @Override
     public void send(long group, Message message) {

@@ -74,7 +74,7 @@ public final class GroupCalls {
         responder.refuse(Refusal.UNREADABLE_CALL.words(kind) + invalid.getMessage());
     }
 
-    /** Handles a call. If it throws, the call has not been answered. */
+    /** Handles a call. If this method throws, no response has been sent. */
     public void handle(long from, int kind, byte[] request, Responder responder) {
         try {
             dispatch(from, kind, request, responder);
@@ -158,12 +158,15 @@ public final class GroupCalls {
 
     private void snapshot(long deadlineNanos, Responder responder) {
         snapshots.take(deadlineNanos, orRefusal(responder, snapshot -> {
-            // The flag distinguishes this reply from an older member's.
+            // The trailing flag distinguishes this response from that of an older version.
             responder.answer(new ByteWriter().int64(snapshot.index()).bool(true).toByteArray());
         }));
     }
 
-    /** Reads the rest of a request, and passes its deadline on if the call is meant for this member. */
+    /**
+     * Reads the timeout and the receiver ID at the end of a request. If the call is addressed to this member, passes
+     * the deadline to {@code next}.
+     */
     private void withDeadline(ByteReader in, Responder responder, LongConsumer next) throws MalformedException {
         long leftNanos = in.int64("leftNanos");
         ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");

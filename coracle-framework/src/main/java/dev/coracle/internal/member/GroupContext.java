@@ -22,8 +22,8 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * A group's only view of the process that it runs in. Everything that a process has once, such as the data directory and the
- * port, is behind this interface. Thread-safe.
+ * The interface through which a group accesses the process that it runs in. It covers everything that exists once per
+ * process, such as the data directory and the port. Implementations are thread-safe.
  */
 public interface GroupContext {
     /** The parts of a group that depend on its dialect. */
@@ -33,67 +33,70 @@ public interface GroupContext {
 
     DialectRules dialect();
 
-    /** Not called before {@link GroupEngine#prepare}, so the protocol may be built from the group's own parts. */
+    /**
+     * Returns the membership protocol. Not called before {@link GroupEngine#prepare}, so the protocol may be built from
+     * the group's own components.
+     */
     MembershipProtocol protocol();
 
-    /** Used by one thread at a time. */
+    /** Returns the source of random numbers, which only one thread uses at a time. */
     RandomGenerator random();
 
-    /** When the member or its host was started, by the monotonic clock. */
+    /** Returns the time at which the member or its host was started, on the monotonic clock. */
     long processStartNanos();
 
     GroupStorage storage();
 
     GroupContacts contacts();
 
-    /** Sends single calls, once the port is open. The group does not close it. */
+    /** Returns the caller for RPCs, which can be used once the port is open. The group does not close it. */
     Caller caller();
 
-    /** Decodes the results that the leader sends to this member. */
+    /** Returns the decoder for the results that the leader sends to this member. */
     default ResultDecoder results() {
         return ResultDecoder.AT_ONCE;
     }
 
-    /** Carries the node's messages. Not called before {@link NodeStart#run}. */
+    /** Returns the transport for Raft messages. Not called before {@link NodeStart#run}. */
     Transport transport();
 
     GroupVersions versions();
 
-    /** Raises the required version while this member leads. */
+    /** Returns the component that raises the cluster's required version while this member is the leader. */
     RequireVersionTask.Leader versionRaise();
 
-    /** Checks the versions of the nodes that this member adds while it leads. */
+    /** Returns the version check for the nodes that this member adds while it is the leader. */
     NewcomerCheck newcomers();
 
-    /** Signs that the cluster was founded twice. */
+    /** Returns warnings that suggest that the cluster has been bootstrapped twice. */
     List<String> identityWarnings();
 
     List<String> certificateWarnings();
 
-    /** The other groups that this group's member runs. Not called before {@link GroupEngine#prepare}. */
+    /** Returns the other groups that this member's process runs. Not called before {@link GroupEngine#prepare}. */
     default HostedGroups hostedGroups() {
         return HostedGroups.NONE;
     }
 
-    /** The context of the root group, if this is a hosted group. */
+    /** Returns the root group's context if this is a hosted group, and otherwise empty. */
     default Optional<GroupContext> hostContext() {
         return Optional.empty();
     }
 
-    /** The groups to which this one can send messages. */
+    /** Returns the groups to which this group can send messages. */
     default Recipients recipients() {
         return Recipients.NONE;
     }
 
-    /** When the member's certificate expires; empty without one. */
+    /** Returns the time at which the member's certificate expires, or empty if it has no certificate. */
     Optional<Instant> certificateExpiry();
 
-    /** Concerns the whole cluster, also on a host. */
+    /** Returns the tracker of the last backup, which refers to the whole cluster even for a hosted group. */
     LastBackup lastBackup();
 
-    /** Ends the group's messages and calls. Called at the stop, after the node's threads have ended. */
+    /** Disconnects the group from the network. Called at shutdown, after the node's threads have ended. */
     void disconnect();
 
-    /** Ends the backups of the group that clients are reading. Called at the stop, once no more can begin. */
+    /** Ends the clients' downloads of this group's backups. Called at shutdown, once no new backup can start. */
     void closeBackups();
 }

@@ -67,8 +67,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles and stops one member of a group. Components get their collaborators here and never see the engine. The host
- * starts it: it calls {@link #prepare}, gives the {@link #replica} its first membership, and runs the {@link NodeStart}.
+ * Assembles and stops one member of a group. This class passes each component its collaborators, so no component
+ * references the engine. To start the member, its process calls {@link #prepare}, gives the {@link #replica} its
+ * initial membership, and runs the {@link NodeStart}.
  */
 public final class GroupEngine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final Settings<C, R, S> settings;
@@ -103,13 +104,16 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     private final GroupCalls calls;
     private final GroupObserver observer;
 
-    /** For queries, which must not be repeated as readily as the tasks on {@link #route}. */
+    /** The route for queries, which are retried more cautiously than the tasks on {@link #route}. */
     private final Route queryRoute;
 
-    /** Built at its first use. None of its parts changes, so threads that race build equal ones. */
+    /**
+     * The context for leader tasks, created at its first use. A race is harmless, because all threads would create
+     * equal instances.
+     */
     private volatile @Nullable TaskContext taskContext;
 
-    /** Set by {@link #prepare}. */
+    /** Reads the log for backups. Set by {@link #prepare}. */
     private volatile CutSource.@Nullable Log log;
 
     /** Opens the snapshots and assembles the components. Nothing runs yet. */
@@ -239,7 +243,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 resources.log);
     }
 
-    /** Puts a query to the leader's state machine. */
+    /** Runs a query on the leader's state machine. */
     public CompletableFuture<R> query(C question, Duration timeout, boolean mayWait) {
         return context.identity().dialect() == Dialect.NATIVE
                 ? commands.query(queryRoute, question, timeout, mayWait)
@@ -312,7 +316,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 settings.version());
     }
 
-    /** The context for leader tasks; null until the node runs. */
+    /** Returns the context for leader tasks, or null until the node is running. */
     public @Nullable TaskContext taskContext() {
         TaskContext known = taskContext;
         if (known != null) {
@@ -339,7 +343,10 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         return taskContext;
     }
 
-    /** Creates the promotion, which first asks for the vote {@code delayNanos} after this member has become a learner. */
+    /**
+     * Creates the component that requests this member's promotion to voter, starting {@code delayNanos} after it has
+     * become a learner.
+     */
     public Promotion newPromotion(long delayNanos) {
         return new Promotion(
                 node,
@@ -354,7 +361,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 delayNanos);
     }
 
-    /** Sets the order of the shutdown, and returns what starts the node. Called once, before any call can arrive. */
+    /** Sets the shutdown order, and returns the object that starts the node. Called once, before any RPC can arrive. */
     public NodeStart prepare() throws StartException {
         Lifecycle lifecycle = resources.lifecycle;
         Timing timing = resources.timing;
@@ -399,7 +406,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         route.parked().list().forEach(attempt -> resources.closeQuietly(() -> attempt.stop(route.notRunning())));
     }
 
-    /** Hands leadership over, stops the member, and waits until it is down. */
+    /** Transfers leadership if necessary, stops the member, and waits until it has stopped. */
     public void close() {
         Waits.uninterruptibly(resources.threads, leadership.handOver());
         resources.close("it was closed");
@@ -465,7 +472,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         return effects;
     }
 
-    /** The group as a part of a host's backup at one moment. */
+    /** Returns this replica's source for a backup that is consistent across a host's groups. */
     public CutSource cutSource(Runnable releaseFiles) {
         return new CutSource(
                 backups,

@@ -69,8 +69,8 @@ public final class GroupObserver implements RaftObserver {
         counters.leaderChanged(leader, clock.nanoTime());
         effects.onLeader(leader, term);
         if (leader != node.id()) {
-            // Not on the worker, which may wait for the disk: the refusal must reach the client before it finds the new
-            // leader.
+            // Call this directly rather than on the worker, which may block on the disk. The refusal must reach the
+            // client before the client finds the new leader.
             queries.onLeadershipLost();
         }
         worker.execute(() -> {

@@ -34,13 +34,15 @@ final class ListenerNotifier {
 
     private volatile @Nullable MemberView view;
 
-    /** The term in which this member leads, as last reported by the loop; 0 if it does not lead. */
+    /**
+     * The term in which this member is the leader, as last reported by the node's loop, or 0 if it is not the leader.
+     */
     private volatile long leadingTerm;
 
     /** The last term in which this member led and had applied everything that earlier leaders acknowledged. */
     private volatile long readyTerm;
 
-    // The last notified state. Confined to the worker.
+    // The state that the listeners were last told. Accessed only by the worker thread.
     private long notifiedTerm;
     private Optional<Member> notifiedLeader = Optional.empty();
     private List<Member> notifiedMembers = List.of();
@@ -101,7 +103,7 @@ final class ListenerNotifier {
         });
     }
 
-    /** Schedules a notification. Any thread may call. */
+    /** Schedules a notification of the listeners. May be called from any thread. */
     void changed() {
         if (worker != null && scheduled.compareAndSet(false, true)) {
             worker.execute(this::notifyListeners);

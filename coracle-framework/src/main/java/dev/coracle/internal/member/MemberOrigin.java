@@ -11,7 +11,7 @@ import dev.coracle.internal.request.Route;
 import dev.coracle.internal.status.ActivityCounters;
 import org.jspecify.annotations.Nullable;
 
-/** A member as the origin of its application's requests. */
+/** Connects the tracking of application requests to a member's route, callbacks and failure counters. */
 record MemberOrigin(
         Route route,
         CallbackDispatcher callbacks,

@@ -16,8 +16,8 @@ import dev.coracle.raft.RawNode;
 import java.util.List;
 
 /**
- * The lifecycle, the workers and the listeners of a member, which exist before its id is known. Shuts the member down in
- * order when it stops or its start fails.
+ * The life cycle, worker threads and listeners of a member, which are created before the member's ID is known. Also
+ * shuts down the member's components in order when it stops or fails to start.
  */
 public final class MemberResources {
 
@@ -25,7 +25,7 @@ public final class MemberResources {
     public final Timing timing;
     public final RequestTimer timer;
 
-    /** Runs short tasks that may wait for the disk, so that the node's threads do not. */
+    /** Runs short tasks that may block on disk I/O, so that the node's threads do not have to. */
     public final World.Worker worker;
 
     public final World.Worker backupWorker;
@@ -40,14 +40,14 @@ public final class MemberResources {
     private final StopCallbacks stopCallbacks = new StopCallbacks();
     private volatile long id;
 
-    /** Closed in this order, before the files are unlocked. */
+    /** The components to close at shutdown, in order, before the files are unlocked. */
     private volatile List<AutoCloseable> parts;
 
     /**
-     * Starts the workers.
+     * Starts the worker threads.
      *
-     * @param name ends the names of the workers
-     * @param unlock releases the member's files, once nothing writes to them any more
+     * @param name the suffix of the worker threads' names
+     * @param unlock releases the member's files; called once nothing writes to them any longer
      */
     public MemberResources(
             Settings<?, ?, ?> settings,
@@ -76,7 +76,7 @@ public final class MemberResources {
         parts = assembled;
     }
 
-    /** Stops the member, and waits until it is down and the application has cleaned up. */
+    /** Stops the member, and waits until it has stopped and the application's stop callbacks have run. */
     public void close(String reason) {
         lifecycle.stop(new StopReason(StopReason.Kind.CLOSED, reason, null));
         awaitStopped();
@@ -87,7 +87,9 @@ public final class MemberResources {
         Waits.uninterruptibly(threads, lifecycle.stopped());
     }
 
-    /** Returns at once, unless there is no memory for another thread. */
+    /**
+     * Starts the shutdown on a new thread. If there is no memory for a thread, runs the shutdown on the calling thread.
+     */
     private void beginShutDown(StopReason reason) {
         try {
             if (reason.kind() == StopReason.Kind.FAILED) {
@@ -104,7 +106,7 @@ public final class MemberResources {
 
     private void shutDown(StopReason reason) {
         try {
-            // No iterator: the member may be stopping because memory has run out.
+            // Avoid allocating an iterator, because the member may be stopping for lack of memory.
             List<AutoCloseable> open = parts;
             for (int i = 0; i < open.size(); i++) {
                 closeQuietly(open.get(i));
@@ -124,7 +126,8 @@ public final class MemberResources {
             lifecycle.stopped().complete(reason);
             listeners.changed();
         } finally {
-            // Last, since callbacks may block. On this thread, since there may be no memory to dispatch them.
+            // Run the callbacks last, since they may block. Run them on this thread, since there may be no memory to
+            // dispatch them.
             stopCallbacks.run(stoppedForApplication);
         }
     }
@@ -134,7 +137,8 @@ public final class MemberResources {
         try {
             part.close();
         } catch (Exception | OutOfMemoryError e) {
-            // A failed log repeats its error on close, so errors are only logged after a normal stop.
+            // Log errors only after a normal stop, because a failed log throws its original error again when it is
+            // closed.
             StopReason reason = lifecycle.stopReason();
             if (reason == null || reason.kind() != StopReason.Kind.FAILED) {
                 log.warn("while stopping: {}", e.toString());

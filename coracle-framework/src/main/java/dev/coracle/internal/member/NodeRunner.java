@@ -45,7 +45,7 @@ final class NodeRunner {
     private final World.Threads threads;
     private final Clock clock;
 
-    // Guarded by this.
+    // The following fields are guarded by this.
     private @Nullable LogStore log;
     private @Nullable AutoCloseable agents;
     private boolean usesMachine;
@@ -135,7 +135,8 @@ final class NodeRunner {
         context.protocol().configure(builder);
         settings.budgets.configure(builder);
         if (settings.inMemory) {
-            // Snapshots limit the size of an in-memory log and cost no disk writes.
+            // Take snapshots regardless of log growth: they bound the size of an in-memory log, and cost no disk
+            // writes.
             builder.snapshotGrowthPercent(0);
         }
         if (settings.snapshotEntries > 0) {
@@ -175,7 +176,10 @@ final class NodeRunner {
                 : settings.storageObserver;
     }
 
-    /** Reads applied entries, as {@link LogStore#read}. Only for a hosted replica, whose log can be read until it is dropped. */
+    /**
+     * Reads applied entries, like {@link LogStore#read}. Used only for a hosted replica, whose log remains readable
+     * until it is deleted.
+     */
     synchronized List<Entry> read(long low, long high, long maxBytes) throws StorageException {
         return log == null ? List.of() : replica.skips().flaggedFor(0, log.read(Stores.GROUP, low, high, maxBytes));
     }
@@ -193,7 +197,10 @@ final class NodeRunner {
         }
     }
 
-    /** Lets another member use the state machine and its files, as soon as no thread hangs in it. */
+    /**
+     * Releases the state machine and its files for use by another member, as soon as no thread hangs in the state
+     * machine.
+     */
     synchronized void releaseMachine() {
         if (usesMachine) {
             RaftNode ended = node.get();

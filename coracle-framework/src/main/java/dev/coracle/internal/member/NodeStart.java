@@ -24,7 +24,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/** Starts a member's node, and tells whether that has succeeded. */
+/** Starts a member's Raft node, and reports whether the start has succeeded. */
 public final class NodeStart {
     /** How many times the intended first leader tries to campaign, at ten attempts per tick. */
     private static final int MAX_CAMPAIGN_ATTEMPTS = 1_000;
@@ -33,7 +33,7 @@ public final class NodeStart {
     private final NodeSlot node;
     private final Replica<?, ?> replica;
     private final MachineUse<?, ?> machine;
-    /** False while it is open whether the machine fits the effects of its log. */
+    /** Returns false while it is still unknown whether the state machine is compatible with the effects in its log. */
     private final BooleanSupplier fitsLog;
 
     private final Lifecycle lifecycle;
@@ -101,7 +101,10 @@ public final class NodeStart {
         });
     }
 
-    /** Campaigns before the election timeout. Retries, since the core refuses until the membership is applied. */
+    /**
+     * Starts an election without waiting for the election timeout. Retries, since the core refuses to campaign until
+     * the membership is applied.
+     */
     private void campaign(int attemptsLeft) {
         RaftNode running = node.get();
         if (running == null || node.hasStopped() || attemptsLeft == 0) {
@@ -119,7 +122,10 @@ public final class NodeStart {
         }
     }
 
-    /** Completes when the newest snapshot is restored. Never completes if the member stops before. */
+    /**
+     * Returns a future that completes when the newest snapshot has been restored. It never completes if the member
+     * stops first.
+     */
     public CompletableFuture<Done> restored() {
         return restored;
     }
@@ -130,12 +136,12 @@ public final class NodeStart {
         requireRunning();
     }
 
-    /** Throws the reason if the node stopped during the start. */
+    /** Throws an exception with the stop reason if the node has stopped during startup. */
     public void requireRunning() throws StartException, StorageException {
         requireRunning(lifecycle);
     }
 
-    /** Throws the reason if a member stopped during its start. */
+    /** Throws an exception with the stop reason if a member has stopped during startup. */
     public static void requireRunning(Lifecycle lifecycle) throws StartException, StorageException {
         StopReason reason = lifecycle.stopReason();
         if (reason == null || reason.kind() == StopReason.Kind.REMOVED) {

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the callbacks of {@code Raft.stopped}, and lets {@code close} wait for them: the process ends as soon as a
- * shutdown hook that closes a member returns.
+ * Runs the callbacks of {@code Raft.stopped}, and lets {@code close} wait for them. Without that wait, the process
+ * could exit before the callbacks finish, when a shutdown hook closes the member.
  */
 final class StopCallbacks {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -22,17 +22,22 @@ final class StopCallbacks {
     private static final long POLL_MILLIS = 50;
 
     /**
-     * The thread for whose callbacks each closing thread of the process waits. Callbacks may close each other's members.
-     * Has no cycles. Guarded by itself.
+     * Maps each thread that is closing a member to the callback thread that it waits for. Callbacks may close each
+     * other's members, so a wait that would form a cycle is skipped. The map is its own lock.
      */
     private static final Map<Thread, Thread> WAITS_FOR = new HashMap<>();
 
     private final CountDownLatch finished = new CountDownLatch(1);
 
-    /** The thread that runs the callbacks; null before the member is down and after they have returned. */
+    /**
+     * The thread that runs the callbacks. Null before the member has stopped, and after the callbacks have returned.
+     */
     private volatile @Nullable Thread runner;
 
-    /** Called by the thread that will call {@link #run}, before anybody learns that the member is down. */
+    /**
+     * Registers the current thread as the one that will call {@link #run}. Must be called before any other thread can
+     * learn that the member has stopped.
+     */
     void begin() {
         runner = Thread.currentThread();
     }
@@ -46,7 +51,10 @@ final class StopCallbacks {
         }
     }
 
-    /** Waits for the callbacks of a member that is down, for a limited time, unless they are waiting for the caller. */
+    /**
+     * Waits a limited time for a stopped member's callbacks. Returns immediately if the callbacks are waiting for the
+     * calling thread.
+     */
     void await() {
         Thread running = runner;
         if (running == null || !tryRegisterWait(running)) {
@@ -76,7 +84,10 @@ final class StopCallbacks {
         }
     }
 
-    /** Returns false if {@code running} is the calling thread or waits for it. */
+    /**
+     * Records that the calling thread waits for {@code running}. Returns false instead if that would deadlock, because
+     * {@code running} is the calling thread or waits for it.
+     */
     private static boolean tryRegisterWait(Thread running) {
         Thread self = Thread.currentThread();
         synchronized (WAITS_FOR) {
@@ -90,7 +101,10 @@ final class StopCallbacks {
         }
     }
 
-    /** A callback that calls {@link System#exit} never returns, and waits for the hook that may be closing the member. */
+    /**
+     * Returns whether a thread is inside {@link System#exit}. Such a callback never returns, and waits for the shutdown
+     * hook that may be closing this member.
+     */
     private static boolean isExiting(Thread thread) {
         return Stream.of(thread.getStackTrace())
                 .anyMatch(frame -> frame.getClassName().equals(Runtime.class.getName())

@@ -58,14 +58,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Handles the tasks that other members and clients send: performs them if this member leads, or relays them. */
+/**
+ * Handles the tasks that other members and clients send. It performs them if this member is the leader, and otherwise
+ * relays or refuses them.
+ */
 final class TaskHandler<C, R extends @Nullable Object> {
     /** The upper limit for a timeout that a caller requests. */
     static final long MAX_TIMEOUT_NANOS = TimeUnit.HOURS.toNanos(1);
 
     /**
-     * How long the codec and the check may take for a command of a session. They block the sender's connection, and after
-     * two seconds of silence a client repeats such a command through the other members, where it would block again.
+     * The time limit for decoding and checking a command that its client retries automatically. These steps block the
+     * sender's connection. After two seconds without a response, the client would retry the command through other
+     * members, and block those too.
      */
     private static final long MAX_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1400);
 
@@ -114,12 +118,12 @@ final class TaskHandler<C, R extends @Nullable Object> {
         this.effects = effects;
     }
 
-    /** Whether the results in replies are wrapped by {@code Codec.nullable}. */
+    /** Returns whether the results in responses are wrapped by {@code Codec.nullable}. */
     boolean wrapsResults() {
         return settings.results instanceof NullableCodec;
     }
 
-    /** See {@link QueryRunner#slowQuery}. */
+    /** Returns the fingerprint of a slow call or query, or 0 if there is none. See {@link QueryRunner#slowQuery}. */
     long slowQuery() {
         long call = decisions == null ? 0 : decisions.slowCall();
         return call != 0 ? call : queries.slowQuery();
@@ -157,7 +161,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
         }
     }
 
-    /** Checks that entry data from the network is a valid command, and returns what it needs. */
+    /** Checks that entry data from the network is a valid command, and returns the command's requirements. */
     private Needs check(byte[] data) throws MalformedException {
         if (!(format.decode(data) instanceof Envelope.Command command)) {
             throw new MalformedException("command", "must be an application command");
@@ -165,7 +169,10 @@ final class TaskHandler<C, R extends @Nullable Object> {
         return ApplicationCode.check(command.payload(), commands, settings::checkCommand);
     }
 
-    /** Checks a command that its sender repeats. Returns null if that took so long that the command has been refused meanwhile. */
+    /**
+     * Checks a command that its sender retries automatically. Returns null if the check took so long that the command
+     * has already been refused.
+     */
     private @Nullable Needs checkInTime(byte[] command, Responder responder) {
         SlowCheck check = new SlowCheck(route.nanoTime() + MAX_CHECK_NANOS, responder);
         route.overruns().enter(check);
@@ -232,7 +239,7 @@ final class TaskHandler<C, R extends @Nullable Object> {
             reply.failed(node.notRunning());
         } else if (head.relayed() && local.node().view().leader() != node.id()) {
             if (task.isReadOnly()) {
-                // Only the leader knows whether a query waits.
+                // Treat a relayed query as potentially slow, because only the leader knows whether it is a long poll.
                 responder.waits();
             }
             gate.pass(needed.version(), deadlineNanos, reply, () -> {

@@ -5,31 +5,42 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks the command that the applier is working on, to diagnose mistakes of the application. */
+/**
+ * Tracks the command that the applier thread is running, in order to diagnose application errors such as exceptions and
+ * blocking calls.
+ */
 public final class CommandTracker {
     /**
-     * A command that stopped the member.
+     * A command that threw an exception and stopped the member.
      *
-     * @param type null if the command could not be decoded
+     * @param type the command's class, or null if the command could not be decoded
      */
     public record Failed(long index, @Nullable Class<?> type, Throwable thrown) {}
 
-    /** Not volatile: a thread only compares it with itself, and sees its own writes. */
+    /**
+     * The thread that is running a command, or null. Not volatile, because a thread only compares the field with
+     * itself, and always sees its own writes.
+     */
     private @Nullable Thread applying;
 
     private final AtomicLong lastIndex = new AtomicLong();
     private volatile @Nullable Failed failed;
     private volatile boolean deciding;
 
-    /** Holds the tracker that each thread has used last; null unless several groups share their threads. */
+    /** Holds the tracker that each thread used last. Null unless several groups share their applier threads. */
     private @Nullable ThreadLocal<CommandTracker> lastUsed;
 
-    /** Makes each applying thread note this tracker. Called before the node runs. */
+    /**
+     * Makes each applier thread store this tracker in {@code shared} when it starts a command. Called before the node
+     * runs.
+     */
     public void noteIn(ThreadLocal<CommandTracker> shared) {
         lastUsed = shared;
     }
 
-    /** Runs code that occupies the applier as a command does, and so must not wait for requests either. */
+    /**
+     * Runs code on the applier thread as if it were a command, so that the code is also forbidden to wait for requests.
+     */
     public <T> T asApply(Supplier<T> code) {
         begin(lastIndex());
         deciding = true;
@@ -41,7 +52,7 @@ public final class CommandTracker {
         }
     }
 
-    /** Whether the applier is inside {@link #asApply}. */
+    /** Returns whether the applier thread is inside {@link #asApply}. */
     boolean isDeciding() {
         return deciding;
     }
@@ -64,12 +75,12 @@ public final class CommandTracker {
         applying = null;
     }
 
-    /** Whether the calling thread is inside the application's {@code apply}. */
+    /** Returns whether the calling thread is inside the application's {@code apply}. */
     public boolean isInsideApply() {
         return Thread.currentThread().equals(applying);
     }
 
-    /** The index of the last command that reached the application. */
+    /** Returns the index of the last command that was passed to the application. */
     public long lastIndex() {
         return lastIndex.get();
     }

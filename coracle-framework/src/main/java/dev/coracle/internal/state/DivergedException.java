@@ -1,6 +1,9 @@
 package dev.coracle.internal.state;
 
-/** This member applied different entries than the others. The message gives the index, the hashes and advice. */
+/**
+ * Signals that this member has applied different entries than the others. The message includes the index, the hashes
+ * and advice for the operator.
+ */
 public final class DivergedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

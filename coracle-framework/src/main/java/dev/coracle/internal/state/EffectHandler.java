@@ -9,22 +9,28 @@ import java.io.InputStream;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The replicated effects, as the {@link Replica} sees them. Called on the applier thread unless stated otherwise. */
+/**
+ * The interface through which a {@link Replica} applies, snapshots and restores its replicated effects (events, timers
+ * and messages). Methods are called on the applier thread unless stated otherwise.
+ */
 public interface EffectHandler<C, R extends @Nullable Object> {
-    /** The replica's way to the application, which heeds skipped entries and records what is thrown. */
+    /** Runs application code on behalf of the effects, while honoring skipped entries and recording any exception. */
     interface Commands<R extends @Nullable Object> {
         /** Applies a command, or throws a {@link CommandRefusedException} if it is refused or skipped. */
         R apply(EntryInfo entry, byte[] command);
 
         /**
-         * Runs the code with which the application answers a returned message.
+         * Runs the application's handler for a message that was returned to its sender.
          *
          * @throws CommandRefusedException if the entry is skipped
          */
         <T> T onReturned(EntryInfo entry, Returned message, Supplier<T> code);
     }
 
-    /** The member's machine does not fit the effects of its log. The message says what to do. */
+    /**
+     * Signals that the member's state machine is incompatible with the effects recorded in its log. The message tells
+     * the operator what to do.
+     */
     final class MismatchException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -33,31 +39,37 @@ public interface EffectHandler<C, R extends @Nullable Object> {
         }
     }
 
-    /** Logs in the name of the group. Thread-safe. */
+    /** Returns the group's logger. Thread-safe. */
     MemberLog log();
 
-    /** Sets the term of the entry that follows. */
+    /** Sets the term of the entry that is about to be applied. */
     void onEntry(long term);
 
     /** Called when an entry has been applied. */
     void afterEntry(long index);
 
-    /** Throws a {@link MismatchException} if the machine must not get a command here, and refuses the command of a closed group. */
+    /**
+     * Checks that a command may be applied. Throws a {@link MismatchException} if the state machine is incompatible
+     * with the log at this entry, and refuses the command if the group has been closed.
+     */
     void beforeCommand(EntryInfo entry);
 
-    /** Gives a command to the machine, and keeps its effects if it returns. */
+    /** Applies a command to the state machine, and records the command's effects if it returns normally. */
     R run(StateMachine<C, R> machine, C command, EntryInfo entry);
 
     /** Applies the data of an {@link Envelope.OfEffects}, and returns the result for its proposer. */
     @Nullable
     Object apply(EntryInfo entry, byte[] data, Commands<R> commands);
 
-    /** False postpones the next snapshot. Thread-safe. */
+    /** Returns whether a snapshot may be taken now. If not, the snapshot is postponed. Thread-safe. */
     boolean mayPin();
 
-    /** Returns null if the group has never used effects. The result writes {@link Pieces}, and need not be closed. */
+    /**
+     * Pins the effects for a snapshot, or returns null if the group has never used effects. The result writes in the
+     * format of {@link Pieces}, and need not be closed.
+     */
     StateMachine.@Nullable PinnedState pin();
 
-    /** Replaces the effects by those of a snapshot; {@code data} is null if it has none. */
+    /** Replaces the effects with those of a snapshot. {@code data} is null if the snapshot has none. */
     void restore(@Nullable InputStream data) throws IOException;
 }

@@ -9,7 +9,10 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The data of an entry in the native dialect: a kind byte, then an application or framework command. */
+/**
+ * The data of a log entry in the native dialect: one byte for the kind of entry, followed by an application or
+ * framework command.
+ */
 public sealed interface Envelope {
     /** The kind byte of an application command. */
     int COMMAND = 1;
@@ -20,7 +23,10 @@ public sealed interface Envelope {
     /** The kind byte of an application command in a client session. */
     int IN_SESSION = 3;
 
-    /** The kind byte of an entry that concerns effects or keys. It makes its group require {@link OfEffects#needed}. */
+    /**
+     * The kind byte of an entry for effects or idempotency keys. Applying such an entry raises the group's required
+     * version to {@link OfEffects#needed}.
+     */
     int EFFECTS = 4;
 
     /** The header size of an application command. */
@@ -37,17 +43,17 @@ public sealed interface Envelope {
             this.payload = payload;
         }
 
-        /** The command's bytes, not a copy. */
+        /** Returns the command's bytes, without copying them. */
         public byte[] payload() {
             return payload;
         }
     }
 
     /**
-     * Reserves an id that no other node will ever get.
+     * Reserves a member ID that no other node will ever get.
      *
      * @param address the requesting node's address, for diagnostics
-     * @param incarnation the identity of its data directory
+     * @param incarnation the ID of that node's data directory
      */
     record ReserveId(String address, long incarnation) implements Envelope {
         public byte[] encode() {
@@ -56,11 +62,11 @@ public sealed interface Envelope {
     }
 
     /**
-     * Updates a member in the member table.
+     * Updates a member's address and incarnation in the member table.
      *
-     * @param id the member
-     * @param address its address, or empty to keep the current one
-     * @param incarnation the identity of its data directory, which is recorded once and never replaced
+     * @param id the member's ID
+     * @param address the member's address, or empty to keep the current one
+     * @param incarnation the ID of the member's data directory, which is recorded once and never replaced
      */
     record RecordMember(long id, String address, long incarnation) implements Envelope {
         public byte[] encode() {
@@ -86,17 +92,17 @@ public sealed interface Envelope {
             return session;
         }
 
-        /** The command's sequence number in the session, starting at 1. */
+        /** Returns the command's sequence number in its session, starting at 1. */
         public long sequence() {
             return sequence;
         }
 
-        /** The lowest sequence number whose reply the client still awaits. */
+        /** Returns the lowest sequence number for which the client still awaits a response. */
         long lowest() {
             return lowest;
         }
 
-        /** The command's bytes, not a copy. */
+        /** Returns the command's bytes, without copying them. */
         public byte[] payload() {
             return payload;
         }
@@ -122,19 +128,19 @@ public sealed interface Envelope {
             return new InSession(session, sequence, lowest, in.rest());
         }
 
-        /** The session details, printed before the command. */
+        /** Returns the session ID and sequence numbers, which the log printer shows before the command. */
         @Override
         public String toString() {
             return "session " + session + " #" + sequence + " (waits from #" + lowest + ")";
         }
     }
 
-    /** An entry of the kind {@link #EFFECTS}, which the {@link EffectHandler} reads. */
+    /** An entry of kind {@link #EFFECTS}, whose contents the {@link EffectHandler} decodes. */
     record OfEffects(Version needed) implements Envelope {
-        /** The types from this one on need {@link Version#RECORDED_EFFECTS}. */
+        /** The first entry type that requires {@link Version#RECORDED_EFFECTS}. */
         private static final int FIRST_RECORDED_TYPE = 11;
 
-        /** The types from this one on need {@link Version#NORMALIZED_EFFECTS}. */
+        /** The first entry type that requires {@link Version#NORMALIZED_EFFECTS}. */
         private static final int FIRST_NORMALIZED_TYPE = 17;
 
         static OfEffects ofType(int type) {
@@ -159,13 +165,19 @@ public sealed interface Envelope {
         }
     }
 
-    /** Raises the version that every member must have. Type 6 has the flag for the disk. */
+    /**
+     * Raises the minimum version that every member must have. It is encoded as type 6 if the version has a separate
+     * disk flag, and otherwise as type 5.
+     */
     record RequireVersion(Version version) implements Envelope {
         public byte[] encode() {
             return versioned(version.isFlagged() ? 6 : 5, version.write(new ByteWriter()));
         }
 
-        /** The version that an entry's data requires; {@link Version#NONE} for every other kind of entry. */
+        /**
+         * Returns the version that an entry's data makes its group require, or {@link Version#NONE} if it raises no
+         * requirement.
+         */
         public static Version in(byte @Nullable [] data) {
             try {
                 Envelope entry = data == null ? null : decode(data);
@@ -173,13 +185,14 @@ public sealed interface Envelope {
                         ? require.version
                         : entry instanceof OfEffects effects ? effects.needed : Version.NONE;
             } catch (MalformedException e) {
-                // An empty entry, or one of a later level, at which a member of this level stops.
+                // The entry is empty, or has a later format level, in which case this version stops when it applies the
+                // entry.
                 return Version.NONE;
             }
         }
     }
 
-    /** Whether an entry's data reserves an id or records a member's address. */
+    /** Returns whether an entry's data reserves a member ID or records a member's address. */
     static boolean concernsMembers(byte @Nullable [] data) {
         try {
             Envelope entry = data == null || data.length == 0 || data[0] != FRAMEWORK ? null : decode(data);
@@ -189,7 +202,7 @@ public sealed interface Envelope {
         }
     }
 
-    /** Wraps an application command. */
+    /** Returns the entry data for an encoded application command. */
     static byte[] wrap(byte[] command) {
         byte[] bytes = new byte[OVERHEAD_BYTES + command.length];
         bytes[0] = COMMAND;

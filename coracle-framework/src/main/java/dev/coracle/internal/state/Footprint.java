@@ -6,14 +6,17 @@ import java.io.InputStream;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
-/** Measures a replica by its last snapshot and the entries behind it. Any thread may read the sizes, and may see earlier values. */
+/**
+ * Estimates a replica's size from its last snapshot and the entries applied since. Any thread may read the sizes, but
+ * may see stale values.
+ */
 public final class Footprint {
-    /** Called on the applier thread. An exception stops the replica. */
+    /** Observes the growth of a replica. Called on the applier thread, where an exception stops the replica. */
     public interface Listener {
-        /** The state is about to take an entry, or a further part of a snapshot. */
+        /** Called before the state grows by an entry, or by another part of a snapshot that is being restored. */
         default void beforeGrowth() {}
 
-        /** The replica is about to publish a configuration that it has applied. */
+        /** Called before the replica publishes a configuration that it has applied. */
         default void beforeConfiguration(ConfState configuration) {}
     }
 
@@ -22,7 +25,10 @@ public final class Footprint {
     private final LongSupplier fileBytes;
     private Listener listener = new Listener() {};
 
-    /** The bytes of all entries that were applied since the start, and of those that the last snapshot covers. */
+    /**
+     * The total size of the entries applied since startup. The next field is the part of that total that the last
+     * snapshot covers.
+     */
     private long appliedBytes;
 
     private volatile long coveredBytes;
@@ -32,12 +38,14 @@ public final class Footprint {
         this.fileBytes = fileBytes;
     }
 
-    /** Called before the applier runs. */
+    /** Sets the listener. Must be called before the applier starts. */
     public void setListener(Listener value) {
         listener = value;
     }
 
-    /** The size of the last snapshot with its checkpoint; during a restore, of the part that was read. */
+    /**
+     * Returns the size of the last snapshot, including its checkpoint. During a restore, returns the size read so far.
+     */
     public long snapshotBytes() {
         return streamBytes + fileBytes.getAsLong();
     }
@@ -55,7 +63,10 @@ public final class Footprint {
         listener.beforeConfiguration(configuration);
     }
 
-    /** Called when a state is pinned. The result takes its size, once it is written. */
+    /**
+     * Called when the state is pinned for a snapshot. The returned consumer must be given the snapshot's size once it
+     * has been written.
+     */
     LongConsumer onPin() {
         long pinnedBytes = appliedBytes;
         return writtenBytes -> {
@@ -64,7 +75,7 @@ public final class Footprint {
         };
     }
 
-    /** Returns the stream from which a restore has to read. */
+    /** Called when a restore starts. Returns a counting wrapper of {@code data}, from which the restore must read. */
     InputStream onRestore(InputStream data) {
         listener.beforeGrowth();
         coveredBytes = appliedBytes;

@@ -30,9 +30,9 @@ public final class HashChain {
     private static final int SKIPPED_ENTRY = 4;
 
     /**
-     * The chain at one index.
+     * The value of the rolling hash at one index.
      *
-     * @param origin where the chain started: 0, or the index of a restored snapshot that had no hash. Chains with
+     * @param origin the index at which hashing started: 0, or that of a restored snapshot that had no hash; hashes with
      *     different origins cannot be compared
      * @param index the last index that was hashed
      * @param hash the hash at that index
@@ -58,8 +58,8 @@ public final class HashChain {
     private final ByteBuffer header = ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES + 1);
 
     /**
-     * A ring buffer. Each slot holds the low 32 bits of an index in its upper half, and the hash in its lower half. Below
-     * {@link #HISTORY_SIZE} slots, it is replaced by a larger one before a slot would be overwritten.
+     * A ring buffer of recent hashes. Each slot holds the low 32 bits of an index in its upper half, and the hash in
+     * its lower half. The buffer grows instead of overwriting slots until it has {@link #HISTORY_SIZE} slots.
      */
     private volatile AtomicLongArray recent = new AtomicLongArray(INITIAL_HISTORY_SIZE);
 
@@ -74,20 +74,26 @@ public final class HashChain {
     /** A sequence lock: incremented before and after a restore, so it is odd during one. */
     private final AtomicInteger restoreSequence = new AtomicInteger();
 
-    /** A future index whose hash is saved in {@link #watchedPoint}, however fast the chain moves past it. */
+    /**
+     * A future index whose hash will be saved in {@link #watchedPoint}, so that it stays available after it leaves the
+     * ring buffer.
+     */
     private final AtomicLong watchedIndex = new AtomicLong(Long.MAX_VALUE);
 
     private volatile @Nullable Point watchedPoint;
 
-    /** The end of a chain with a different origin, adopted when this chain reaches its index. */
+    /**
+     * A leader's hash with a different origin, which this chain adopts when it reaches that hash's index. Null if there
+     * is none.
+     */
     private volatile @Nullable Point successor;
 
-    /** Where the chain began. */
+    /** Returns the index at which hashing started. */
     long origin() {
         return first.origin;
     }
 
-    /** The last index that was hashed. */
+    /** Returns the last index that was hashed. */
     long index() {
         return index.get();
     }
@@ -105,7 +111,10 @@ public final class HashChain {
         add(newIndex, term, UNCERTAIN_ENTRY, data);
     }
 
-    /** Adds an entry whose command was skipped, so that members that applied it differ. Applier thread only. */
+    /**
+     * Adds an entry whose command was skipped. The hash then differs from that of members that applied the command.
+     * Applier thread only.
+     */
     void addSkipped(long newIndex, long term, byte[] data) {
         add(newIndex, term, SKIPPED_ENTRY, data);
     }
@@ -152,8 +161,8 @@ public final class HashChain {
     }
 
     /**
-     * Saves the hash as the chain moves past the watched index. The watch may have been set too late, and a later index
-     * may be watched concurrently.
+     * Saves the current hash as the chain moves past the watched index. Saves nothing if the watch was set too late,
+     * and preserves a later watch that was set concurrently.
      */
     private void saveWatched(long target) {
         if (index() <= target) {
@@ -172,12 +181,12 @@ public final class HashChain {
         return index << 32 | (hash & 0xffff_ffffL);
     }
 
-    /** The end of the chain, for a snapshot. Applier thread only. */
+    /** Returns the latest hash, for a snapshot. Applier thread only. */
     public Point end() {
         return new Point(first.origin, index(), hash);
     }
 
-    /** Continues from a snapshot's or the leader's hash. Applier thread only. */
+    /** Resets the chain to continue from a snapshot's or the leader's hash. Applier thread only. */
     void restore(Point point) {
         AtomicLongArray empty = new AtomicLongArray(INITIAL_HISTORY_SIZE);
         restoreSequence.incrementAndGet();
@@ -190,12 +199,12 @@ public final class HashChain {
         restoreSequence.incrementAndGet();
     }
 
-    /** The number of restores. Each one invalidates earlier comparisons. */
+    /** Returns how often the chain has been reset. Each reset invalidates earlier comparisons. */
     int restores() {
         return restoreSequence.get() / 2;
     }
 
-    /** The chain at an index; null if the index is too old or not reached yet. */
+    /** Returns the hash at an index, or null if the index is too old or has not been reached yet. */
     @Nullable
     Point at(long target) {
         int sequence = restoreSequence.get();

@@ -31,10 +31,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HashCheck implements HeartbeatNotes {
 
-    /** How long a follower with a mismatch waits for a majority to decide. */
+    /** The number of heartbeats for which a follower with a hash mismatch waits for a majority to decide. */
     static final int MAX_MISMATCH_HEARTBEATS = 10;
 
-    /** In a {@linkplain #sparse sparse} check, every so many heartbeats repeat a claim that is confirmed already. */
+    /**
+     * In {@linkplain #sparse sparse} mode, the number of heartbeats after which the leader resends a hash that the
+     * follower has already confirmed.
+     */
     static final int SPARSE_HEARTBEATS = 5;
 
     private static final int MAX_SENT_CLAIMS = 64;
@@ -56,7 +59,7 @@ public final class HashCheck implements HeartbeatNotes {
 
     private boolean sparse;
 
-    // As a follower.
+    // The follower's state.
     private boolean claimUnanswered;
     private @Nullable Claim pendingClaim;
     private @Nullable Point report;
@@ -64,21 +67,26 @@ public final class HashCheck implements HeartbeatNotes {
     private int restores;
     private long leaderApplied;
 
-    /** As a leader: the index up to which each member's hash matches. */
+    /** On the leader, the index up to which each member's hash matches the leader's. */
     private final Map<Long, Long> agreed = new HashMap<>();
 
     private final Map<Long, Point> differing = new HashMap<>();
 
-    /** How many heartbeats to each member have had no claim since the last one. */
+    /** For each follower, the number of heartbeats sent without a hash since the last one that had a hash. */
     private final Map<Long, Integer> omitted = new HashMap<>();
 
-    /** Recent claims sent as a leader. Reports may arrive after the chain has dropped those hashes. */
+    /**
+     * The hashes that this member has recently sent as leader. They are kept because a follower's report may arrive
+     * after the chain has dropped them.
+     */
     private final ArrayDeque<Point> sentClaims = new ArrayDeque<>();
 
     /**
+     * Creates the check for one member.
+     *
      * @param chain this member's hash chain
-     * @param id this member's id
-     * @param membership the members whose reports count
+     * @param id supplies this member's ID
+     * @param membership supplies the members whose reports count
      */
     public HashCheck(HashChain chain, LongSupplier id, Supplier<Membership> membership, MemberLog log) {
         this.log = log;
@@ -88,8 +96,9 @@ public final class HashCheck implements HeartbeatNotes {
     }
 
     /**
-     * Leaves out most notes while a follower has confirmed the leader's latest hash. They are a sixth of the work of an idle
-     * host. Some are still sent, since the follower may have restarted with other entries.
+     * Enables sparse mode, in which most heartbeats omit the hash once a follower has confirmed the leader's latest
+     * one. Exchanging hashes otherwise makes up a sixth of an idle host's work. Some are still sent, since the follower
+     * may have restarted with different entries.
      */
     public HashCheck sparse() {
         sparse = true;
@@ -143,7 +152,7 @@ public final class HashCheck implements HeartbeatNotes {
             int version = in.int8("version");
             int type = in.int8("type");
             if (version != VERSION || (type != CLAIM && type != REPORT)) {
-                return; // From a newer version, which expects older ones to skip it.
+                return; // Skip notes of an unknown version or type. Newer versions rely on that.
             }
             Point point = Point.read(in);
             if (type == CLAIM) {
@@ -174,7 +183,8 @@ public final class HashCheck implements HeartbeatNotes {
             report = null;
             mismatch = null;
         }
-        // Keep a pending claim until it is reached. If newer ones replaced it, a lagging follower would never compare.
+        // Keep a pending leader hash until its index is reached. If newer ones replaced it, a lagging follower would
+        // never compare any.
         Claim pending = pendingClaim;
         if (pending != null && chain.index() >= pending.point.index()) {
             pendingClaim = null;
@@ -272,7 +282,10 @@ public final class HashCheck implements HeartbeatNotes {
         }
     }
 
-    /** This member's hash at an index. A report usually concerns the latest claim. */
+    /**
+     * Returns this member's hash at an index. Searches the recently sent hashes first, because a report usually refers
+     * to the latest of them.
+     */
     private @Nullable Point ownPoint(long index) {
         for (Iterator<Point> claims = sentClaims.descendingIterator(); claims.hasNext(); ) {
             Point claim = claims.next();
@@ -288,7 +301,10 @@ public final class HashCheck implements HeartbeatNotes {
         return !voters.isEmpty() && count > voters.size() / 2;
     }
 
-    /** The index up to which a majority (of each half of a joint configuration) matches this member's hash. */
+    /**
+     * Returns the index up to which a majority's hashes match this member's. In a joint configuration, both majorities
+     * must match.
+     */
     private long confirmed() {
         Membership members = membership.get();
         List<Long> outgoing = members.configuration().votersOutgoing();

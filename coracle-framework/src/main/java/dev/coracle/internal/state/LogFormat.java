@@ -18,16 +18,19 @@ import org.jspecify.annotations.Nullable;
 /** A dialect's encoding of entries, configuration changes and snapshot headers. */
 public interface LogFormat {
 
-    /** The codec for configuration changes. */
+    /** Returns the codec for configuration changes. */
     ConfChangeCodec changes();
 
-    /** The maximum number of bytes that an entry adds to an application command. */
+    /** Returns the maximum number of bytes that an entry adds to an application command. */
     int overheadBytes();
 
     /** Wraps an application command as entry data. */
     byte[] wrap(byte[] command);
 
-    /** The codec for commands that pass {@link #wrap} or {@link #decode}. It need not copy them if those do. */
+    /**
+     * Returns the codec to use for commands that go through {@link #wrap} and {@link #decode}. The codec may skip
+     * defensive copies if those methods already copy the bytes.
+     */
     default <C> Codec<C> commandCodec(Codec<C> commands) {
         return commands;
     }
@@ -35,17 +38,23 @@ public interface LogFormat {
     /** Reads an entry's data. */
     Envelope decode(byte[] data) throws MalformedException;
 
-    /** The context of the next configuration change that this node proposes; null if changes have none. */
+    /**
+     * Returns the entry context for the next configuration change that this node proposes, or null if this format uses
+     * none.
+     */
     byte @Nullable [] nextContext();
 
     /**
-     * The context of the next command that this node proposes.
+     * Returns the entry context for the next command that this node proposes.
      *
      * @param timeMillis the wall-clock time
      */
     byte[] commandContext(long timeMillis);
 
-    /** Describes a command's entry to the state machine, with the time from its context if it has one. */
+    /**
+     * Returns the entry information that the state machine sees for a command, including the timestamp if the entry's
+     * context has one.
+     */
     EntryInfo entryInfo(long index, byte @Nullable [] context);
 
     /** Called on the applier thread after an entry is applied, with the entry's context, if any, and its result. */
@@ -54,7 +63,7 @@ public interface LogFormat {
     /** Encodes the context of a configuration change: the details of each member it names, in the same order. */
     Bytes changeContext(List<MemberTable.Details> known);
 
-    /** Decodes the member details in a configuration change, by id. */
+    /** Decodes the member details in a configuration change, by member ID. */
     SortedMap<Long, MemberTable.Details> memberUpdates(ConfChangeV2 change) throws MalformedException;
 
     /** Writes the header that precedes the application's state in a snapshot. */
@@ -68,6 +77,6 @@ public interface LogFormat {
      */
     SnapshotHead readHead(InputStream in, ConfState configuration, MemberTable previous) throws IOException;
 
-    /** The configuration before the first entry; empty if the first entries define it. */
+    /** Returns the configuration before the first entry, which is empty if the first entries define it. */
     ConfState initialConfiguration(List<Member> firstMembers);
 }

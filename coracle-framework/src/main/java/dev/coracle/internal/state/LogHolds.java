@@ -3,13 +3,16 @@ package dev.coracle.internal.state;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Keeps entries in the log for the backups that will read them, as far as the disk has room. Thread-safe. */
+/**
+ * Keeps log entries from being compacted while backups still need to read them, as long as there is enough disk space.
+ * Thread-safe.
+ */
 public final class LogHolds {
-    /** One backup's claim. It begins with the whole log. */
+    /** One backup's hold on the log. Initially it covers the whole log. */
     public final class Hold implements AutoCloseable {
         private volatile long first;
 
-        /** Gives up the entries before an index. */
+        /** Releases the entries before the given index. */
         public void beginAt(long index) {
             first = index;
         }

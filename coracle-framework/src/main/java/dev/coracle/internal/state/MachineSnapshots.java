@@ -10,15 +10,21 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** How the application's state gets into the snapshots behind their head, and back. Called on the applier thread. */
+/**
+ * Writes the application's state to snapshots, after the header, and restores it from them. Methods are called on the
+ * applier thread unless stated otherwise.
+ */
 public interface MachineSnapshots {
-    /** A pinned checkpoint. It writes only the list of its files. */
+    /** A pinned checkpoint, which writes only the list of its files to the snapshot. */
     interface PinnedFiles extends StateMachine.PinnedState {
-        /** The size of the files that are copies and not links. */
+        /** Returns the total size of the files that were copied rather than hard-linked. */
         long copiedBytes();
     }
 
-    /** A pinned state cannot be written, for a reason that the member gives and that is no exception of the machine. */
+    /**
+     * Signals that a pinned state cannot be written for a reason that Coracle has determined, rather than because the
+     * state machine threw an exception.
+     */
     final class UnavailableException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -27,7 +33,7 @@ public interface MachineSnapshots {
         }
     }
 
-    /** For a machine that writes its whole state to a stream. */
+    /** Returns the implementation for a state machine that writes its whole state to a stream. */
     static MachineSnapshots ofStreams(StateMachine<?, ?> machine) {
         return new MachineSnapshots() {
             @Override
@@ -50,37 +56,45 @@ public interface MachineSnapshots {
         };
     }
 
-    /** Called first, unless a snapshot is restored first. */
+    /** Initializes an empty state. Called at startup if there is no snapshot to restore. */
     default void beginEmpty() throws StorageException {}
 
-    /** False postpones the next {@link #pin}. Thread-safe. */
+    /** Returns whether {@link #pin} may be called now. If not, the snapshot is postponed. Thread-safe. */
     default boolean mayPin(Version required) {
         return true;
     }
 
-    /** Pins the state at an index, in a format that the version which the cluster requires there can read. */
+    /** Pins the state at an index, in a format that members with the {@code required} version can read. */
     StateMachine.PinnedState pin(long index, Version required);
 
-    /** Pins what a verification compares; empty if the machine offers nothing. */
+    /** Pins the data that a verification compares. Returns empty if the state machine provides none. */
     Optional<StateMachine.PinnedState> pinDigest(Version required);
 
-    /** Replaces the state. {@code checkpoint} tells whether {@link PinnedFiles} wrote the data. */
+    /**
+     * Replaces the state with a snapshot's data. {@code checkpoint} is true if the data was written by
+     * {@link PinnedFiles}.
+     */
     void restore(long index, boolean checkpoint, InputStream data) throws IOException;
 
-    /** The size of the last checkpoint. Thread-safe. */
+    /** Returns the size of the last checkpoint. Thread-safe. */
     default long fileBytes() {
         return 0;
     }
 
-    /** Why no snapshot can be sent, not even a new one; null if one can. Thread-safe. */
+    /**
+     * Returns the reason why no snapshot, not even a new one, can be sent, or null if snapshots can be sent.
+     * Thread-safe.
+     */
     default @Nullable String fault() {
         return null;
     }
 
-    /** Called last. Does not throw. */
+    /** Closes the state machine when the member stops. This is the last call, and it does not throw. */
     default void end() {}
 
-    /** Completes when the machine cannot write to the data directory any more. Thread-safe. */
+    /**
+     * Returns a future that completes when the state machine can no longer write to the data directory. Thread-safe.
+     */
     default CompletableFuture<?> filesReleased() {
         return CompletableFuture.completedFuture(true);
     }

@@ -9,7 +9,10 @@ import dev.coracle.raft.ConfChangeV2;
 import java.util.List;
 import java.util.SortedMap;
 
-/** The context of a native configuration change: an address and an incarnation for each member it names. */
+/**
+ * Encodes and decodes the context of a native configuration change, which holds the address and incarnation of each
+ * member that the change names.
+ */
 public final class MemberContext {
     private static final int VERSION = 1;
 
@@ -27,7 +30,10 @@ public final class MemberContext {
         return Bytes.of(out.toByteArray());
     }
 
-    /** Decodes the member details by id; empty if the change has no context. */
+    /**
+     * Decodes the member details of a configuration change, by member ID. Returns an empty map if the change has no
+     * context.
+     */
     public static SortedMap<Long, MemberTable.Details> decode(ConfChangeV2 change) throws MalformedException {
         SortedMap<Long, MemberTable.Details> members = Ids.byId();
         if (change.context().isEmpty()) {

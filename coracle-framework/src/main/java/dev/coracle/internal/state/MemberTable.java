@@ -13,28 +13,32 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated table of member addresses, removed members and used ids. Immutable, and equal on all members at the
- * same index. Every snapshot includes it, so that addresses outlive the entries that carried them.
+ * The replicated table of member addresses, removed members and used IDs. Immutable, and equal on all members at the
+ * same index. Every snapshot includes the table, so that addresses survive the compaction of the entries that carried
+ * them.
  *
- * <p>Removed ids are kept forever, at eight bytes each, because a node that was down during its removal may return.
+ * <p>Removed IDs are kept forever, at eight bytes each, because a node that was down during its removal may return.
  *
- * @param members the details of each member, ascending by unsigned id
- * @param removed the ids of former members
- * @param nextId the next free id, above every id that was ever used or reserved
- * @param required the version that every member has, and that joiners must have
+ * @param members the details of each member, sorted by unsigned ID
+ * @param removed the IDs of former members
+ * @param nextId the next free ID, which is higher than every ID that was ever used or reserved
+ * @param required the minimum version that every member has, and that joining nodes must have
  */
 public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> removed, long nextId, Version required) {
     /** The table before the first entry. */
     public static final MemberTable EMPTY = new MemberTable(Ids.byId(), ids(), 1, Version.NONE);
 
-    /** Version 2 adds the required version, and 3 its flag for the disk. The lowest that holds the table is written. */
+    /**
+     * The latest encoding version. Version 2 adds the required version, and version 3 adds its disk flag. The lowest
+     * version that can represent the table is written.
+     */
     private static final int VERSION = 3;
 
     /**
-     * A member's details.
+     * A member's address and incarnation.
      *
-     * @param address its address; empty if unknown
-     * @param incarnation the identity of its data directory; 0 if not known yet
+     * @param address the member's address, or empty if unknown
+     * @param incarnation the ID of the member's data directory, or 0 if not known yet
      */
     public record Details(String address, long incarnation) {
         public static final Details NOTHING = new Details("", 0);
@@ -55,12 +59,12 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
         return new TreeSet<>(Long::compareUnsigned);
     }
 
-    /** A member's details; null for a non-member. */
+    /** Returns a member's details, or null if the ID is not that of a member. */
     public @Nullable Details member(long id) {
         return members.get(id);
     }
 
-    /** The table after reserving {@code nextId}. */
+    /** Returns a copy in which {@code nextId} has been reserved. */
     MemberTable withReserved() {
         return new MemberTable(members, removed, nextId + 1, required);
     }
@@ -69,7 +73,7 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
         return new MemberTable(members, removed, nextId, required.max(version));
     }
 
-    /** The table with a member's details updated; unchanged for a non-member. */
+    /** Returns a copy with a member's details updated, or this table if the ID is not that of a member. */
     MemberTable withDetails(long id, String address, long incarnation) {
         Details known = members.get(id);
         if (known == null) {
@@ -82,9 +86,9 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
     }
 
     /**
-     * The table after a configuration takes effect.
+     * Returns the table that results when a configuration takes effect.
      *
-     * @param updates the member details carried by the change, by id
+     * @param updates the member details carried by the change, by member ID
      */
     public MemberTable withConfiguration(ConfState configuration, SortedMap<Long, Details> updates) {
         SortedMap<Long, Details> current = Ids.byId();
@@ -102,7 +106,7 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
         return new MemberTable(current, gone, next, required);
     }
 
-    /** Whether the table has exactly the configuration's members. */
+    /** Returns whether the table has exactly the configuration's members. */
     boolean matches(ConfState configuration) {
         return withConfiguration(configuration, Ids.byId()).members.keySet().equals(members.keySet());
     }

@@ -17,19 +17,19 @@ import java.util.stream.Collectors;
 public record Membership(long index, MemberTable table, ConfState configuration) {
     public static final Membership NONE = new Membership(0, MemberTable.EMPTY, ConfState.EMPTY);
 
-    /** The membership before the first entry, in a group that requires a version from its founding. */
+    /** Returns the membership before the first entry of a group that requires a minimum version from its creation. */
     public static Membership requiring(Version version) {
         return new Membership(0, MemberTable.EMPTY.withRequired(version), ConfState.EMPTY);
     }
 
-    /** The members ascending by id. */
+    /** Returns the members, sorted by ID. */
     public List<Member> members(long leader) {
         List<Member> members = new ArrayList<>();
         table.members().forEach((id, known) -> members.add(new Member(id, known.address(), role(id, leader))));
         return List.copyOf(members);
     }
 
-    /** A summary such as {@code 1, 2; learners: 3}, followed by any outgoing voters. */
+    /** Returns a summary such as {@code 1, 2; learners: 3}, followed by any outgoing voters. */
     public String text() {
         StringBuilder text = new StringBuilder(ids(configuration.voters()));
         if (!configuration.learners().isEmpty()) {

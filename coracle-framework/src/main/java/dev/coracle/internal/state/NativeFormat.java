@@ -28,7 +28,9 @@ public final class NativeFormat implements LogFormat {
 
     private record TimeContext(long timeMillis, byte[] bytes) {}
 
-    /** The commands of one millisecond share their context. */
+    /**
+     * The most recent entry context. It is cached, so that commands proposed in the same millisecond share one array.
+     */
     private volatile @Nullable TimeContext lastContext;
 
     private NativeFormat() {}

@@ -12,40 +12,49 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * A part of a snapshot whose size is not known beforehand: pieces with their lengths, the last of which is empty. Others can pass
- * over it without knowing its content.
+ * Reads and writes a snapshot section whose size is not known in advance. The section consists of length-prefixed
+ * chunks and ends with an empty chunk, so readers can skip it without understanding its contents.
  */
 public final class Pieces {
     private static final int MAX_BYTES = 64 << 10;
 
     private Pieces() {}
 
-    /** Returns a buffered stream. Closing it ends the pieces, and leaves the target open. */
+    /**
+     * Returns a buffered stream that writes chunks to {@code target}. Closing the stream writes the final empty chunk,
+     * and leaves {@code target} open.
+     */
     public static DataOutputStream writeTo(OutputStream target) {
         return new DataOutputStream(new BufferedOutputStream(new Output(target), MAX_BYTES));
     }
 
-    /** Returns a buffered stream, which ends with the pieces and reads nothing behind them. */
+    /**
+     * Returns a buffered stream over the contents of the chunks. The stream ends after the last chunk, and reads no
+     * further bytes from {@code source}.
+     */
     public static DataInputStream readFrom(InputStream source) {
         return new DataInputStream(new BufferedInputStream(new Input(source), MAX_BYTES));
     }
 
-    /** Follows the pieces in bytes that arrive in portions of any size. */
+    /** Finds the end of a chunked section in bytes that arrive in portions of any size. */
     public static final class Scanner {
         private int lengthBytes;
         private int length;
 
-        /** The bytes of the current piece that are still to come. */
+        /** The number of bytes that remain in the current chunk. */
         private int remaining;
 
         private boolean done;
 
-        /** How many bytes certainly belong to the pieces: the rest of a length, or of a piece. It is 0 at their end. */
+        /**
+         * Returns how many of the next bytes certainly belong to the section: the rest of the current length prefix or
+         * chunk. Returns 0 at the end of the section.
+         */
         public int missing() {
             return done ? 0 : remaining > 0 ? remaining : Integer.BYTES - lengthBytes;
         }
 
-        /** Takes at most {@link #missing} bytes. */
+        /** Consumes the next bytes, of which there must be at most {@link #missing}. */
         public void take(byte[] bytes, int offset, int count) throws IOException {
             if (remaining > 0) {
                 remaining -= count;

@@ -4,20 +4,26 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
 /**
- * Lets snapshots and verifications take turns. The application has at most one pinned state, since its pins may share a
- * buffer or a copy-on-write flag. Thread-safe.
+ * A permit that lets only one snapshot or verification pin the state at a time. The application's pinned states may
+ * share a buffer or a copy-on-write flag, so they must not overlap. Thread-safe.
  */
 public final class PinPermit {
-    /** Invariant: set from before a state is pinned until after it is closed. */
+    /** Whether the permit is held, which it is from before a state is pinned until after that state is closed. */
     private final AtomicBoolean held = new AtomicBoolean();
 
-    /** Whether the holder waits for application code that would hang other members too, if it hangs here. */
+    /**
+     * Whether the permit's holder is inside the application's pinning code. If that code hangs here, it would hang on
+     * other members too.
+     */
     private volatile boolean pinning;
 
     private volatile BooleanSupplier snapshotsDeferred = () -> false;
     private volatile boolean snapshotWaits;
 
-    /** Keeps snapshots from beginning while the condition holds. Does nothing if one is already waiting for its turn. */
+    /**
+     * Prevents snapshots from starting while the condition holds. Does nothing if a snapshot is already waiting for the
+     * permit.
+     */
     public void deferSnapshotsWhile(BooleanSupplier condition) {
         if (!snapshotWaits) {
             snapshotsDeferred = condition;
@@ -38,7 +44,7 @@ public final class PinPermit {
         return held.get();
     }
 
-    /** Called by the holder before and after it pins a state. */
+    /** Records whether the permit's holder is currently pinning the state. */
     public void setPinning(boolean value) {
         pinning = value;
     }

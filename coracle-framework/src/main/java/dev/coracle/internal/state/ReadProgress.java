@@ -4,7 +4,9 @@ import dev.coracle.internal.bytes.CountingStream;
 import java.io.InputStream;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the bytes that are read from streams, which tells a long restore from one that hangs. Thread-safe. */
+/**
+ * Counts the bytes read while restoring snapshots, which distinguishes a long restore from one that hangs. Thread-safe.
+ */
 final class ReadProgress {
     private final LongAdder bytes = new LongAdder();
 

@@ -8,22 +8,26 @@ import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Tells from the first snapshot or command that a member reads whether a store or an application wrote it. That is the
- * only evidence in a directory of an older version. A successful start is none: a codec of bytes reads anything.
+ * Detects whether a store or an application wrote a member's data, from the first snapshot or command that the member
+ * reads. Directories of older versions do not record their cluster kind. A successful start proves nothing, because a
+ * byte-array codec accepts any data.
  */
 public final class ReplayedKind {
-    /** The beginning of a store's snapshot, in all versions that record no kind. */
+    /** The first bytes of a store's snapshot, in all versions that do not record the cluster kind. */
     private static final byte[] STORE_SNAPSHOT = {'C', 'S', 'T', 'O'};
 
-    /** The beginning of a store's first command, which binds it to its cluster, in the same versions. */
+    /**
+     * The first bytes of the command that binds a store to its cluster, in all versions that do not record the cluster
+     * kind.
+     */
     private static final byte[] STORE_COMMAND = {8, 7};
 
-    /** The kind of the data at an index. An application's name cannot be told from it. */
+    /** The cluster kind detected from the data at an index. The data does not reveal an application's name. */
     public record Evidence(long index, String kind) {}
 
     private final CompletableFuture<Evidence> found = new CompletableFuture<>();
 
-    /** Completes on the applier thread. */
+    /** Returns a future that completes on the applier thread once the kind has been detected. */
     public CompletableFuture<Evidence> found() {
         return found;
     }
@@ -34,7 +38,7 @@ public final class ReplayedKind {
         }
     }
 
-    /** Looks at the state in a snapshot, and returns a stream that still has all of it. */
+    /** Inspects the first bytes of a snapshot's state, and returns a stream that still yields the whole state. */
     InputStream onSnapshot(long index, InputStream state) throws IOException {
         if (found.isDone()) {
             return state;

@@ -38,7 +38,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class Replica<C, R extends @Nullable Object> implements dev.coracle.node.StateMachine {
 
-    /** Lets the application close its stream, as a wrapping stream would, without ending the snapshot. */
+    /**
+     * Wraps the snapshot stream so that the application can close it, as closing a wrapping stream does, without ending
+     * the snapshot.
+     */
     private static final class NonClosingStream extends FilterOutputStream {
         private long writtenBytes;
 
@@ -78,12 +81,15 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         }
     }
 
-    /** Receives the marks of verifications, on the applier thread. */
+    /** Receives the marker entries of verifications, on the applier thread. */
     public interface MarkListener {
         void onMark(long index, long nonce);
     }
 
-    /** No session has this index. An entry that closes it is the mark of a verification. */
+    /**
+     * A session index that no real session has. An entry that closes this session is the marker entry of a
+     * verification.
+     */
     public static final long MARK_SESSION = 0;
 
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -115,8 +121,11 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
     private long lastSkippedIndex;
 
     /**
-     * @param stateText formats the machine's state; null if the state must not be logged
-     * @param olderMembers whether to keep snapshots readable by versions without client sessions, while possible
+     * Creates the replicated state of one member.
+     *
+     * @param stateText formats the state machine's state; null if the state must not be logged
+     * @param olderMembers whether to keep snapshots readable by versions without client sessions, as long as that is
+     *     possible
      */
     public Replica(
             StateMachine<C, R> machine,
@@ -141,12 +150,15 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         this.olderMembers = olderMembers;
     }
 
-    /** The rolling hash of the applied entries. */
+    /** Returns the rolling hash of the applied entries. */
     public HashChain hash() {
         return hash;
     }
 
-    /** What the client sessions count against their limit. Other threads than the applier's may see an earlier value. */
+    /**
+     * Returns the number of bytes that the client sessions count against their limit. Threads other than the applier
+     * may see a stale value.
+     */
     public long sessionBytes() {
         return sessions.bytes();
     }
@@ -172,12 +184,15 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         return replayedKind;
     }
 
-    /** Called before the applier runs. */
+    /** Sets the listener for the marker entries of verifications. Must be called before the applier starts. */
     public void onMark(MarkListener listener) {
         marks = listener;
     }
 
-    /** Sets who is told, on the applier thread, that the size of the sessions has changed. Called before the applier runs. */
+    /**
+     * Sets the listener that is called on the applier thread when the size of the sessions changes. Must be called
+     * before the applier starts.
+     */
     public void onSessions(Consumer<Sessions> listener) {
         onSessions = listener;
     }
@@ -194,7 +209,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         return pinPermit;
     }
 
-    /** Whether some members may run a version without client sessions. */
+    /** Returns whether some members may run a version without client sessions. */
     public boolean hasOlderMembers() {
         return olderMembers;
     }
@@ -209,22 +224,22 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         membership = initial;
     }
 
-    /** Logs in the name of the group. Thread-safe. */
+    /** Returns the group's logger. Thread-safe. */
     public MemberLog log() {
         return effects.log();
     }
 
-    /** The log format of the cluster's dialect. Thread-safe. */
+    /** Returns the log format of the cluster's dialect. Thread-safe. */
     public LogFormat format() {
         return format;
     }
 
-    /** The membership as of the last applied entry. Thread-safe. */
+    /** Returns the membership as of the last applied entry. Thread-safe. */
     public Membership membership() {
         return membership;
     }
 
-    /** The version that the cluster requires as of the last applied entry. Thread-safe. */
+    /** Returns the minimum version that the cluster requires as of the last applied entry. Thread-safe. */
     public Version required() {
         return membership.table().required();
     }
@@ -254,7 +269,8 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
                         .withRequiredApplicationVersion(required().application()),
                 data);
         effects.afterEntry(index);
-        // Hashed afterwards: a member that stops at this entry must not outvote those that skip it.
+        // Hash the entry only after applying it, so that a member that stops at this entry cannot outvote those that
+        // skip it.
         if (index == lastSkippedIndex) {
             hash.addSkipped(index, term, data);
         } else if (uncertain) {
@@ -325,7 +341,7 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         throw Check.unreachable("unhandled envelope type");
     }
 
-    /** Applies a command unless it was applied before. */
+    /** Applies a session command, unless it is a duplicate of one that was applied before. */
     private Sessions.Outcome apply(EntryInfo entry, Envelope.InSession command) {
         long index = entry.index();
         Sessions.Outcome known = sessions.find(command);
@@ -412,7 +428,8 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         try {
             command = commands.decode(payload);
         } catch (IllegalArgumentException e) {
-            // The proposer could encode it, and skipping it would make this member diverge.
+            // Stop the member. The proposer was able to encode the command, and skipping it would make this member
+            // diverge.
             throw new IllegalStateException(
                     "the command of entry " + entry.index()
                             + " cannot be decoded; a newer version of the application may have"
@@ -505,7 +522,10 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         };
     }
 
-    /** Pins what a verification compares; empty if the machine offers nothing. */
+    /**
+     * Pins the data that a verification compares, including the effects. Returns empty if the state machine provides
+     * none.
+     */
     public Optional<StateMachine.PinnedState> pinDigest() {
         StateMachine.PinnedState pending = effects.pin();
         return snapshots.pinDigest(required()).map(state -> pending == null ? state : new WithEffects(pending, state));
@@ -523,7 +543,8 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
 
     @Override
     public void restore(SnapshotMetadata metadata, InputStream data) throws IOException {
-        // A small heap has no room for the old results beside the snapshot's. If the restore fails, the member stops.
+        // Drop the old sessions first, because a small heap cannot hold them together with the snapshot's. If the
+        // restore fails, the member stops anyway.
         sessions.restore(Sessions.none());
         SnapshotHead head = format.readHead(data, metadata.confState(), membership.table());
         Check.that(
@@ -553,7 +574,9 @@ public final class Replica<C, R extends @Nullable Object> implements dev.coracle
         snapshots.end();
     }
 
-    /** How much of their snapshots the restores since the start have read. Any thread may call. */
+    /**
+     * Returns the total number of snapshot bytes that restores have read since startup. May be called from any thread.
+     */
     public long restoredBytes() {
         return restoreProgress.bytes();
     }

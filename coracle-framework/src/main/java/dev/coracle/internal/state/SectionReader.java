@@ -7,14 +7,17 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Reads one section of a snapshot's head in pieces, so that a large section need not be in memory as a whole. */
+/**
+ * Reads one section of a snapshot's header incrementally, so that a large section need not be held in memory as a
+ * whole.
+ */
 final class SectionReader {
     private final String section;
     private final InputStream in;
     private final int length;
     private int remaining;
 
-    /** Reads the section's length. Nothing behind the section is ever read. */
+    /** Creates a reader, and reads the section's length. The reader never reads beyond the end of the section. */
     SectionReader(String section, InputStream in) throws IOException {
         this.section = section;
         this.in = in;
@@ -36,7 +39,7 @@ final class SectionReader {
         return bytes;
     }
 
-    /** Returns a reader of the next bytes. It reports a section that ends too early. */
+    /** Returns a reader over the next bytes. That reader throws if the section ends too early. */
     ByteReader fields(int count) throws IOException {
         return new ByteReader(next(count));
     }
@@ -50,7 +53,7 @@ final class SectionReader {
         return count;
     }
 
-    /** Checks that nothing is left. */
+    /** Checks that the whole section has been read. */
     void end() throws MalformedException {
         ByteReader.require(remaining == 0, section, remaining + " bytes follow its end");
     }

@@ -17,10 +17,11 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client sessions (thesis §6.3): each session's applied commands and their results. This is replicated state, so it
- * must depend on the log alone, and every limit must be equal on all members. Applier thread only.
+ * The table of client sessions (Raft thesis §6.3), which holds each session's applied commands and their results. This
+ * is replicated state, so it must depend only on the log, and every limit must be the same on all members. Accessed
+ * only by the applier thread.
  *
- * <p>When a limit is exceeded, the least recently used sessions, in log order, expire.
+ * <p>When a limit is exceeded, the sessions that were least recently used in the log expire.
  */
 public final class Sessions {
     public static final int MAX_SESSIONS = 4_096;
@@ -28,7 +29,7 @@ public final class Sessions {
     /** The maximum span of a session's pending sequence numbers. */
     public static final int WINDOW = 256;
 
-    /** Larger results are not cached. */
+    /** The maximum size of a result that is cached. */
     public static final int MAX_RESULT_BYTES = 64 << 10;
 
     /** The limit on all cached results, each counted with {@link #OVERHEAD_BYTES}. A single session always fits. */
@@ -37,7 +38,7 @@ public final class Sessions {
     /** The fixed cost counted for each result and each session. */
     public static final int OVERHEAD_BYTES = 64;
 
-    /** What the objects of a session with one result take beyond {@link #OVERHEAD_BYTES}. */
+    /** The heap usage of a session with one result, in addition to the counted {@link #OVERHEAD_BYTES}. */
     private static final int UNCOUNTED_BYTES = 192;
 
     private static final int VERSION = 1;
@@ -70,12 +71,12 @@ public final class Sessions {
     }
 
     /**
-     * The cached reply to an applied command.
+     * The cached outcome of an applied command.
      *
      * @param index the index of the command's entry
      * @param checksum the command's checksum, to detect a reused sequence number
      * @param size the size of the encoded result, or a negative size marker
-     * @param result the encoded result; null if it is too large or has no encoding
+     * @param result the encoded result, or null if it is too large or could not be encoded
      */
     private record Answer(long index, int checksum, int size, byte @Nullable [] result) {
         int countedBytes() {
@@ -86,7 +87,7 @@ public final class Sessions {
     private static final class Session {
         final SessionId id;
         final TreeMap<Long, Answer> answers = new TreeMap<>();
-        /** The lowest sequence number that its client waits for. */
+        /** The lowest sequence number for which the session's client still awaits a response. */
         long lowest = 1;
 
         int bytes = OVERHEAD_BYTES;
@@ -122,7 +123,7 @@ public final class Sessions {
             return sessions.isEmpty();
         }
 
-        /** Writes the encoding piece by piece: a small heap has no room for a copy of all results. */
+        /** Writes the sessions incrementally, because a small heap cannot hold a copy of all results. */
         void write(DataOutputStream out) throws IOException {
             out.writeByte(VERSION);
             out.writeInt(sessions.size());
@@ -147,29 +148,29 @@ public final class Sessions {
         }
     }
 
-    /** Keyed by the unique index of the opening entry, least recently used first. */
+    /** The sessions, keyed by the index of the entry that opened them, least recently used first. */
     private final LinkedHashMap<Long, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
 
     private long bytes;
 
-    /** The number of answers with {@link #UNKNOWN_SIZE} in all sessions. */
+    /** The number of cached outcomes with {@link #UNKNOWN_SIZE} in all sessions. */
     private long unknownSizes;
 
     int size() {
         return sessions.size();
     }
 
-    /** The total counted against {@link #MAX_BYTES}. */
+    /** Returns the total number of bytes counted against {@link #MAX_BYTES}. */
     long bytes() {
         return bytes;
     }
 
-    /** An estimate of the heap that the sessions take. */
+    /** Returns an estimate of the sessions' heap usage. */
     public long heapBytes() {
         return bytes + (long) sessions.size() * UNCOUNTED_BYTES;
     }
 
-    /** The least recently used sessions, as few as take {@code heapBytes} together. */
+    /** Returns just enough of the least recently used sessions to add up to {@code heapBytes} of heap. */
     public List<SessionId> oldest(long heapBytes) {
         List<SessionId> found = new ArrayList<>();
         Iterator<Session> eldest = sessions.values().iterator();
@@ -183,8 +184,9 @@ public final class Sessions {
     }
 
     /**
-     * Whether members that could encode the results of unknown size may have expired a session that is still open here.
-     * Otherwise such results do not affect which commands are applied.
+     * Returns whether other members may have expired a session that is still open here. That can happen if they
+     * encoded, and counted, results that this member failed to encode. Otherwise such results do not affect which
+     * commands are applied.
      */
     boolean isExpiryUncertain() {
         return sessions.size() > 1 && bytes + unknownSizes * MAX_RESULT_BYTES > MAX_BYTES;
@@ -362,12 +364,12 @@ public final class Sessions {
         }
     }
 
-    /** No sessions. */
+    /** Returns an empty set of sessions. */
     public static Pinned none() {
         return new Pinned(List.of());
     }
 
-    /** The inverse of {@link Pinned#write}. */
+    /** Decodes the sessions that {@link Pinned#write} has written. */
     static Pinned decode(SectionReader section) throws IOException, MalformedException {
         int version = section.fields(1).int8("version");
         ByteReader.require(version == VERSION, "version", version + " is not known here, update this node");

@@ -10,21 +10,23 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The entries that a member or a replica skips, as empty files named {@code skip.CLUSTER-INDEX} in its directory. They outlast a recovery,
- * after which the setting names another cluster, and they tell the backup of a stopped member. Older versions ignore them.
+ * Records the entries that a member skips, as empty files named {@code skip.CLUSTER-INDEX} in its directory. The files
+ * preserve the skips across a recovery, which changes the cluster ID in the setting, and make them visible to a backup
+ * of the stopped member. Older versions ignore the files.
  */
 public record SkipFiles(Disk disk, Path directory) {
     private static final Pattern NAME = Pattern.compile("skip\\.(0|[1-9a-f][0-9a-f]{0,15})-([1-9]\\d{0,17})");
 
-    /** The indexes of the entries, of whichever cluster. */
+    /** Returns the indexes of all recorded entries, regardless of their cluster ID. */
     public List<Long> indexes() throws StorageException {
         return read().stream().map(EntryName::index).toList();
     }
 
     /**
-     * Records the settings of a start, and keeps the entries that a recovery has taken over from an earlier cluster.
+     * Updates the files to match the configured entries at startup. Entries that a recovery has inherited from an
+     * earlier cluster are kept.
      *
-     * @param commit the log's commit index. A recovery commits all that it takes over
+     * @param commit the log's commit index, which covers all entries that a recovery has inherited
      */
     public void update(List<EntryName> configured, long clusterId, long commit) throws StorageException {
         List<EntryName> recorded = read();
@@ -50,7 +52,7 @@ public record SkipFiles(Disk disk, Path directory) {
         }
     }
 
-    /** Deletes what an earlier member has left. */
+    /** Deletes all skip files, such as those left by an earlier member. */
     public void clear() throws StorageException {
         update(List.of(), 0, 0);
     }

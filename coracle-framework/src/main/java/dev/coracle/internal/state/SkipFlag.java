@@ -7,8 +7,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The flag of an entry whose command an operator has skipped: one byte in its context, behind the time if that is there. It carries the
- * skip into backups, and to members that never had the setting. Native dialect only. Releases up to 4d560711 keep it, and do not read it.
+ * The flag that marks an entry whose command an operator has skipped. The flag is one byte in the entry's context,
+ * after the timestamp if there is one. It carries the skip into backups, and to members that never had the setting.
+ * Only the native dialect uses it. Releases up to 4d560711 preserve the flag but ignore it.
  */
 public final class SkipFlag {
     private static final byte FLAG = 'S';
@@ -19,7 +20,7 @@ public final class SkipFlag {
         return context != null && context.length > placeIn(context) && context[placeIn(context)] == FLAG;
     }
 
-    /** Returns the entry with the flag, unless it cannot hold a command. */
+    /** Returns a copy of the entry with the skip flag, or the entry itself if it cannot hold a command. */
     public static Entry addTo(Entry entry) {
         if (entry.type() != EntryType.NORMAL || entry.isEmpty()) {
             return entry;

@@ -11,16 +11,16 @@ import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 
-/** The entries that the operator wants skipped. Thread-safe. */
+/** Tracks the log entries whose commands the operator has configured to be skipped. Thread-safe. */
 public final class SkippedEntries {
 
-    /** Those that the applier has not reached yet. */
+    /** The indexes to skip that the applier has not reached yet. */
     private final NavigableSet<Long> pending = new ConcurrentSkipListSet<>();
 
-    /** Those that were skipped since the start, each with the members of that moment. */
+    /** The indexes that have been skipped since startup, each with the configuration at that time. */
     private final NavigableMap<Long, ConfState> skipped = new ConcurrentSkipListMap<>();
 
-    /** Tells the groups of a host apart in the log. */
+    /** The cluster ID from the setting, which distinguishes a host's groups in log messages. */
     private volatile long cluster;
 
     private final MemberLog log;
@@ -30,10 +30,11 @@ public final class SkippedEntries {
     }
 
     /**
-     * Adds an entry before the applier runs. It need not be in the log yet, since this member may be new or behind.
+     * Adds an entry to skip, before the applier starts. The entry need not be in the log yet, since this member may be
+     * new or lagging.
      *
-     * @throws StartException if the entry is another cluster's. A recovered cluster has a new id and the old log, so
-     *     ignoring the setting could apply a command that was reported as refused
+     * @throws StartException if the entry names a different cluster. A recovered cluster has a new ID but the old log,
+     *     so ignoring the setting could apply a command that was reported as refused
      */
     public void add(String setting, EntryName entry, long clusterId) throws StartException {
         if (entry.clusterId() != clusterId) {
@@ -48,7 +49,7 @@ public final class SkippedEntries {
         pending.add(entry.index());
     }
 
-    /** Adds an entry that the data name as skipped, whatever the settings say. */
+    /** Adds an entry that the stored data marks as skipped, regardless of the settings. */
     public void inherit(long index) {
         pending.add(index);
     }
@@ -67,10 +68,11 @@ public final class SkippedEntries {
     }
 
     /**
-     * Gives the {@link SkipFlag} to the entries that were skipped before a member was added. Earlier members follow their own settings,
-     * so that a wrong setting on one of them does not spread.
+     * Returns the entries to send to a member, with the {@link SkipFlag} added to those that were skipped before the
+     * member joined. Members that were already present follow their own settings, so that a wrong setting on one member
+     * does not spread.
      *
-     * @param member 0 for a backup
+     * @param member the recipient's ID, or 0 for a backup
      */
     public List<Entry> flaggedFor(long member, List<Entry> entries) {
         if (entries.isEmpty() || skipped.ceilingKey(entries.get(0).index()) == null) {
@@ -84,19 +86,25 @@ public final class SkippedEntries {
                 .toList();
     }
 
-    /** Drops the entries up to an applied index. Skipping anything but a command would break members and sessions. */
+    /**
+     * Discards, with a warning, the configured skips up to an applied index that did not match a command. Skipping
+     * other entries would corrupt the membership or the sessions.
+     */
     void appliedTo(long index) {
         while (!pending.isEmpty() && pending.first() <= index) {
             log.warn("entry {} is not skipped: it holds no new command of the application", pending.pollFirst());
         }
     }
 
-    /** Drops the entries that a snapshot covers. */
+    /** Discards the configured skips that a restored snapshot covers. */
     void restoredTo(long index) {
         pending.headSet(index, true).clear();
     }
 
-    /** Makes a mistyped index visible before it hits an unrelated command. */
+    /**
+     * Returns a warning for each configured skip that has not been reached, which exposes a mistyped index before it
+     * affects an unrelated command.
+     */
     public List<String> warnings() {
         return pending.stream()
                 .map(index -> "it is configured to skip a command at entry " + index

@@ -11,11 +11,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns whatever the application's snapshot code throws into a failure of that snapshot. Taking one changes no state, and
- * the log keeps all commands until a later one succeeds, so the member can go on.
+ * Converts anything that the application's snapshot code throws into a failure of that snapshot only. The member can
+ * keep running, because taking a snapshot changes no state and the log keeps all commands until a later snapshot
+ * succeeds.
  */
 public final class SnapshotGuard {
-    /** Set if the last snapshot failed in this way. */
+    /** The warning if the application's code made the last snapshot fail, and otherwise null. */
     private volatile @Nullable String warning;
 
     public List<String> warnings() {
@@ -23,7 +24,9 @@ public final class SnapshotGuard {
         return text == null ? List.of() : List.of(text);
     }
 
-    /** Pins a state. If that fails, so does {@link #write}. */
+    /**
+     * Pins the state. If the application's code throws, returns a state for which {@link #write} reports that failure.
+     */
     PinnedState pin(Supplier<PinnedState> pin) {
         try {
             return ApplicationCode.call(code -> Objects.requireNonNull(code.get(), "snapshot() returned null"), pin);
@@ -42,7 +45,7 @@ public final class SnapshotGuard {
             throw e;
         } catch (Throwable thrown) {
             if (state instanceof MachineSnapshots.PinnedFiles) {
-                // No code of the application writes a checkpoint.
+                // Rethrow: writing a checkpoint runs no application code, so this is an internal error.
                 throw thrown;
             }
             throw failed(thrown);

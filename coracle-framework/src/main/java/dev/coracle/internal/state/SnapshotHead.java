@@ -14,16 +14,19 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header before the application's state in a snapshot: magic, version, and the framework's replicated state in
- * length-prefixed sections. Version 1 has only the member table. It is written whenever there is nothing else, so that
- * versions without sessions can read it. Version 3 has the sections of version 2, and announces a checkpoint. Versions 4
- * and 5 are 2 and 3 for a group with effects, which follow the head as {@link Pieces}.
+ * The header that precedes the application's state in a snapshot: a magic number, a version, and the framework's
+ * replicated state in length-prefixed sections.
+ *
+ * <p>Version 1 has only the member table. It is written whenever there is nothing else, so that releases without
+ * sessions can read it. Version 2 adds the sessions and the hash. Version 3 has the same sections, and marks a
+ * checkpoint. Versions 4 and 5 correspond to 2 and 3 for a group with effects, which follow the header as
+ * {@link Pieces}.
  *
  * @param table the member table
  * @param sessions the client sessions
- * @param hash the rolling hash; null if the snapshot has none
- * @param checkpoint whether a list of files follows, and not a state that the application has written
- * @param effects whether the group's effects come before that
+ * @param hash the rolling hash, or null if the snapshot has none
+ * @param checkpoint whether a list of files follows instead of a state written by the application
+ * @param effects whether the group's effects come between the header and the state
  */
 public record SnapshotHead(
         MemberTable table,
@@ -34,10 +37,10 @@ public record SnapshotHead(
     /** The size of the magic and the version. */
     public static final int PREFIX_BYTES = Long.BYTES + Integer.BYTES;
 
-    /** The number of sections after version 1. */
+    /** The number of sections in every header version except 1. */
     public static final int SECTIONS = 3;
 
-    /** "CoraSnap" */
+    /** The magic number that starts a snapshot, which is "CoraSnap" in ASCII. */
     private static final long MAGIC = 0x43_6f_72_61_53_6e_61_70L;
 
     private static final int CHECKPOINT_VERSION = 3;
@@ -46,18 +49,18 @@ public record SnapshotHead(
 
     private static final int MAX_BYTES = 64 << 20;
 
-    /** The header of a state that the application writes. */
+    /** Creates the header of a snapshot that has no effects and is not a checkpoint. */
     public SnapshotHead(MemberTable table, Sessions.Pinned sessions, HashChain.@Nullable Point hash) {
         this(table, sessions, hash, false);
     }
 
-    /** The header of a group without effects. */
+    /** Creates the header of a snapshot that has no effects. */
     public SnapshotHead(
             MemberTable table, Sessions.Pinned sessions, HashChain.@Nullable Point hash, boolean checkpoint) {
         this(table, sessions, hash, checkpoint, false);
     }
 
-    /** Tells from the first {@link #PREFIX_BYTES} of a snapshot whether it is a checkpoint. */
+    /** Returns whether a snapshot is a checkpoint, given its first {@link #PREFIX_BYTES} bytes. */
     public static boolean isOfCheckpoint(byte[] prefix) {
         ByteBuffer in = ByteBuffer.wrap(prefix);
         return in.getLong() == MAGIC && isOfCheckpoint(in.getInt());
@@ -67,12 +70,12 @@ public record SnapshotHead(
         return version == CHECKPOINT_VERSION || version == LAST_VERSION;
     }
 
-    /** Tells from the first {@link #PREFIX_BYTES} of a checkpoint whether it has effects. */
+    /** Returns whether a checkpoint has effects, given its first {@link #PREFIX_BYTES} bytes. */
     public static boolean hasEffects(byte[] prefix) {
         return ByteBuffer.wrap(prefix).getInt(Long.BYTES) >= EFFECTS_VERSION;
     }
 
-    /** A copy with another member table. */
+    /** Returns a copy with a different member table. */
     public SnapshotHead with(MemberTable members) {
         return new SnapshotHead(members, sessions, hash, checkpoint, effects);
     }
@@ -93,7 +96,7 @@ public record SnapshotHead(
         return (long) PREFIX_BYTES + Integer.BYTES + table.length;
     }
 
-    /** The version to write: the lowest that can represent this header. */
+    /** Returns the version to write, which is the lowest that can represent this header. */
     public int version() {
         if (effects) {
             return checkpoint ? LAST_VERSION : EFFECTS_VERSION;

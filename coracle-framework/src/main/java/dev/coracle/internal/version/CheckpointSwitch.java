@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the cluster require {@link Version#CHECKPOINTS} as soon as all members have their machines on disk. */
+/** Makes the cluster require {@link Version#CHECKPOINTS} as soon as all members have disk-based state machines. */
 public final class CheckpointSwitch {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -33,7 +33,10 @@ public final class CheckpointSwitch {
         this.timing = timing;
     }
 
-    /** Tries once in each election timeout while this member leads, until some member has succeeded. */
+    /**
+     * Tries to require checkpoints once per election timeout while this member is the leader, until any member has
+     * succeeded.
+     */
     public void poll() {
         if (replica.required().covers(Version.CHECKPOINTS)) {
             return;

@@ -6,24 +6,31 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 
-/** What a group knows of the versions that its members run, and of the version that it requires. Thread-safe. */
+/**
+ * Provides the versions that a group's members run, and the minimum version that the group requires. Implementations
+ * are thread-safe.
+ */
 public interface GroupVersions {
     Version own();
 
     Version required();
 
-    /** A member that has not answered yet counts with the required version. */
+    /**
+     * Returns the lowest application version of any member. A member that has not reported its version yet is assumed
+     * to run the required version.
+     */
     int lowestApplicationVersion();
 
-    /** Tells whether a majority of the current voters have stated a version. */
+    /** Returns whether a majority of the current voters has reported its version. */
     boolean isMajorityKnown();
 
-    /** Another member whose last stated version has no checkpoints. */
+    /** Returns the ID of another member whose last reported version does not support checkpoints, if there is one. */
     OptionalLong anyOnHeap();
 
     /**
-     * Checks a level that is too low to be required by an entry. Such commands worked before members stated versions, also
-     * with a member down, so only a member that is known to be older stops them.
+     * Runs {@code send} unless a member is known to be older than {@code needed}, in which case {@code reply} fails.
+     * This check is for format levels that are too low to be required through the log. Such commands worked before
+     * members reported their versions, even with a member down, so an unknown version does not block them.
      */
     void unlessAnyIsOlder(Version needed, long deadlineNanos, Reply<?> reply, Runnable send);
 

@@ -32,13 +32,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The version that each other member stated last. A member may have been rolled back since, so {@link VersionRaise} does
- * not rely on this. Thread-safe.
+ * Tracks the version that each other member last reported. A member may have been rolled back since, so
+ * {@link VersionRaise} does not rely on these values. Thread-safe.
  */
 public final class MemberVersions implements GroupVersions {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** Followers need not be connected to each other, so they notice a restart only by asking. */
+    /**
+     * The number of election timeouts between polls for versions. Polling is needed because followers may not be
+     * connected to each other, and so would not notice a restart.
+     */
     private static final int ELECTION_TIMEOUTS_PER_POLL = 3;
 
     private final Version own;
@@ -55,7 +58,7 @@ public final class MemberVersions implements GroupVersions {
     private final Map<Long, Version> stated = new ConcurrentHashMap<>();
     private final Map<Long, CompletableFuture<VersionCall.Answer>> asking = new ConcurrentHashMap<>();
 
-    /** The members that have answered, or failed to, since they last connected. */
+    /** The members whose version has been requested since they last connected, whether or not they responded. */
     private final Set<Long> asked = ConcurrentHashMap.newKeySet();
 
     public MemberVersions(
@@ -117,7 +120,10 @@ public final class MemberVersions implements GroupVersions {
                 .findFirst();
     }
 
-    /** Includes the directory's peers, since a new member has not applied the first entries yet. */
+    /**
+     * Returns the IDs of the other members. Includes the peers from the cluster file, since a new member has not
+     * applied the first entries yet.
+     */
     private SortedSet<Long> others() {
         MemberTable table = membership.get().table();
         SortedSet<Long> ids = Ids.sorted(table.members().keySet());
@@ -134,7 +140,7 @@ public final class MemberVersions implements GroupVersions {
                         || (usesLevels && required().isNone()));
     }
 
-    /** Asks the other members regularly, for as long as this member has a use for the answers. */
+    /** Polls the other members for their versions, for as long as this member needs them. */
     public void poll() {
         if (needsAnswers()) {
             for (long id : others()) {
@@ -144,7 +150,9 @@ public final class MemberVersions implements GroupVersions {
         }
     }
 
-    /** A new connection may lead to another version. */
+    /**
+     * Requests a member's version again after it has connected, because it may have restarted with a different version.
+     */
     public void connected(long id) {
         asking.remove(id);
         asked.remove(id);
@@ -176,7 +184,10 @@ public final class MemberVersions implements GroupVersions {
         return result;
     }
 
-    /** Keeps protecting a member of the first level that is down when this one restarts. */
+    /**
+     * Stores which members run format level 1, so that they stay protected from newer commands if they are down when
+     * this member restarts.
+     */
     private void persist() {
         try {
             directory.setFirstLevelMembers(Ids.sorted(stated.keySet()).stream()

@@ -12,9 +12,9 @@ import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
 
 /**
- * Succeeds once the cluster requires a version.
+ * Makes the cluster require a minimum version, and succeeds once it does.
  *
- * @param leader does the work on the leader; not part of the encoding
+ * @param leader performs the task on the leader; not part of the encoding
  */
 public record RequireVersionTask(Version version, Leader leader) implements VoidTask {
     /** The leader's side of the task. */
@@ -26,7 +26,10 @@ public record RequireVersionTask(Version version, Leader leader) implements Void
         throw Check.unreachable("a client does not lead");
     };
 
-    /** An operator's request. 0 leaves the level or the application's version as it is. */
+    /**
+     * Creates the task for an operator's request. A value of 0 leaves the format level or the application version
+     * unchanged.
+     */
     public static RequireVersionTask ofOperator(int level, int application) {
         if (level != 0 && (level < Version.FLAGGED_LEVEL || level > Version.LEVEL)) {
             throw new IllegalArgumentException("level: " + level + " must be from " + Version.FLAGGED_LEVEL + " to "
@@ -62,7 +65,7 @@ public record RequireVersionTask(Version version, Leader leader) implements Void
 
     public static RequireVersionTask read(ByteReader in, Leader leader) throws MalformedException {
         Version version = Version.read(in);
-        // Members of a lower level would stop at the entry.
+        // Refuse lower levels, because members of those levels cannot read the entry and would stop.
         ByteReader.require(
                 version.level() >= Version.STATED_LEVEL,
                 "level",

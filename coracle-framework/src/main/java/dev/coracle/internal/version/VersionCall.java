@@ -27,15 +27,15 @@ import org.jspecify.annotations.Nullable;
  * ignore trailing bytes.
  */
 public final class VersionCall {
-    /** The first two calls to a restarted node may use dead connections. */
+    /** The number of attempts per call. The first two calls to a restarted node may use dead connections. */
     private static final int ATTEMPTS = 3;
 
     /**
-     * A node's reply to the call, or a substitute if no reply came.
+     * A node's response to the version call, or a substitute if it did not respond.
      *
-     * @param version the node's version, or {@link Version#NONE} if the node did not answer
-     * @param problem why the node did not answer or could not raise its {@link VersionFloor}; empty on success
-     * @param founding how the node bootstrapped the cluster; sent only by founders
+     * @param version the node's version, or {@link Version#NONE} if the node did not respond
+     * @param problem why the node did not respond or could not raise its {@link VersionFloor}; empty on success
+     * @param founding how the node bootstrapped the cluster; sent only by initial members
      */
     public record Answer(Version version, String problem, Founding founding) {
         private static final Answer LATE = silent("timed out");
@@ -87,12 +87,18 @@ public final class VersionCall {
         this.timing = timing;
     }
 
-    /** Leaves a request the time to report who was silent. */
+    /**
+     * Returns the timeout of one call. It is at most half the request timeout, which leaves time to report the
+     * unresponsive nodes.
+     */
     private long timeoutNanos() {
         return Math.min(GroupContacts.TIMEOUT.toNanos(), timing.requestNanos() / 2 + 1);
     }
 
-    /** Asks a node, and raises its floor unless {@code floor} is {@link Version#NONE}. The future never fails. */
+    /**
+     * Requests a node's version, and raises the node's minimum version to {@code floor} unless that is
+     * {@link Version#NONE}. The future never fails.
+     */
     CompletableFuture<Answer> ask(long id, @Nullable String address, Version floor) {
         if (address == null) {
             return CompletableFuture.completedFuture(Answer.silent("its address is unknown"));
@@ -107,7 +113,10 @@ public final class VersionCall {
         return answer;
     }
 
-    /** Tells the first two levels apart. The second refuses this call too, unless it is joining, but knows it. */
+    /**
+     * Determines whether a node that does not support the version call runs format level 1 or 2. Only level 2 knows
+     * {@code IDENTIFY_JOINER}, although it refuses that call unless it is joining.
+     */
     private CompletableFuture<Answer> askReleased(String address) {
         return send(address, CallKind.IDENTIFY_JOINER, new byte[0], ATTEMPTS).handle((reply, error) -> {
             if (error != null && !Calls.is(CallException.Kind.REFUSED, error)) {
@@ -125,7 +134,10 @@ public final class VersionCall {
                         : CompletableFuture.failedFuture(error));
     }
 
-    /** Asks some nodes, and passes their answers on by id. A node counts as silent at the timeout or the deadline. */
+    /**
+     * Asks the given nodes, and passes their responses to {@code next} by ID. A node that has not responded by the
+     * timeout or the deadline is reported as unresponsive.
+     */
     void collect(
             Collection<Long> ids,
             LongFunction<CompletableFuture<Answer>> ask,
@@ -143,7 +155,10 @@ public final class VersionCall {
         });
     }
 
-    /** Names the nodes that are too old or have a problem; empty if there are none. */
+    /**
+     * Returns a message that lists the nodes that are too old or have reported a problem, or an empty string if there
+     * are none.
+     */
     static String obstacles(SortedMap<Long, Answer> answers, Version needed) {
         StringJoiner text = new StringJoiner(", ");
         answers.forEach((id, answer) -> {

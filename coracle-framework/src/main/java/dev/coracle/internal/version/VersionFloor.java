@@ -28,8 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The lowest version that may run in this member's directory. Raising it closes the way back. A member adds a node to the
- * cluster only after raising that node's floor to its own, so a floor that all members have holds for future ones too.
+ * Manages the lowest version that may run in this member's data directory (the floor). Raising the floor prevents a
+ * rollback to older versions. A member adds a node to the cluster only after raising that node's floor to its own, so a
+ * floor that all members have also holds for future members.
  */
 public final class VersionFloor implements NewcomerCheck {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -40,10 +41,16 @@ public final class VersionFloor implements NewcomerCheck {
     private final VersionCall calls;
     private final World.Worker worker;
 
-    /** The additions in progress. Each is counted before it reads the floor, and a raise reads the count last. */
+    /**
+     * The number of member additions in progress. An addition is counted before it reads the floor, and a raise reads
+     * the count after writing the floor, so neither can miss the other.
+     */
     private final AtomicInteger additions = new AtomicInteger();
 
-    /** Writes that wait for the worker, so that requests do not pile up behind a hanging disk. */
+    /**
+     * The floor updates that are queued for the worker. Requests for the same version share one update, so that they do
+     * not pile up behind a hanging disk.
+     */
     private final Map<Version, CompletableFuture<VersionCall.Answer>> writes = new ConcurrentHashMap<>();
 
     public VersionFloor(
@@ -59,7 +66,7 @@ public final class VersionFloor implements NewcomerCheck {
         this.worker = worker;
     }
 
-    /** Refuses the start of a version below the directory's floor. */
+    /** Refuses to start a version that is older than the directory's minimum version. */
     public static void requireAtStart(Settings<?, ?, ?> settings, DataDirectory directory) throws StartException {
         Version floor = directory.member().floor();
         if (floor.hasCheckpointsUnlike(settings.version())) {
@@ -79,7 +86,7 @@ public final class VersionFloor implements NewcomerCheck {
         }
     }
 
-    /** Serves a {@link VersionCall}. */
+    /** Handles a {@link VersionCall} from another member. */
     public void handle(ByteReader in, CallHandler.Responder responder) throws MalformedException {
         long id = directory.member().id();
         if (in.int64("id") != id) {
@@ -89,7 +96,7 @@ public final class VersionFloor implements NewcomerCheck {
         }
     }
 
-    /** Raises the floor durably, if this member's version covers it. */
+    /** Durably raises the directory's minimum version, provided that this member's own version satisfies it. */
     CompletableFuture<VersionCall.Answer> raise(Version floor) {
         if (floor.isNone() || !own.covers(floor)) {
             return CompletableFuture.completedFuture(
@@ -107,10 +114,13 @@ public final class VersionFloor implements NewcomerCheck {
         return answer;
     }
 
-    /** Returns the reason why the cluster cannot rely on the floor, or an empty text. */
+    /**
+     * Writes the new minimum version. Returns the reason why the cluster cannot rely on it, or an empty string on
+     * success.
+     */
     private String write(Version floor) {
         if (directory.member().state() == ClusterFile.State.NEW) {
-            // Another directory may still take this id.
+            // Until the first start has finished, another directory may still take this member's ID.
             return "has not finished its first start";
         }
         try {
@@ -123,8 +133,9 @@ public final class VersionFloor implements NewcomerCheck {
     }
 
     /**
-     * Checks the version that the applied log requires. The floor is lower only if the directory comes from an older copy,
-     * or was restored by an older tool. Called on the applier thread, which an exception stops.
+     * Checks this member against the version that the applied log requires, and raises the directory's minimum version
+     * if it is lower. That happens only if the directory is an older copy, or was restored by an older tool. Called on
+     * the applier thread, where an exception stops the member.
      */
     public void onRequired(Version required) {
         if (!own.covers(required)) {

@@ -17,8 +17,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a command pass only if every member can apply it. Each member or client that handles a command checks it, because
- * an older leader does not know what a newer command needs. Thread-safe.
+ * Lets a command be sent only if every member's version can apply it. Each member or client that handles a command runs
+ * this check, because an older leader does not know what a newer command requires. Thread-safe.
  */
 public final class VersionGate {
     private final Route route;
@@ -26,7 +26,10 @@ public final class VersionGate {
     private final LongSupplier clusterId;
     private final @Nullable GroupVersions members;
 
-    /** A requirement that a leader has confirmed. It never falls, but a restored cluster may have a lower one. */
+    /**
+     * A minimum version that a cluster's leader has confirmed. It never decreases within one cluster, but a restored
+     * cluster may require a lower version.
+     */
     private record Confirmed(long clusterId, Version version) {}
 
     private volatile Confirmed confirmed = new Confirmed(0, Version.NONE);
@@ -47,17 +50,23 @@ public final class VersionGate {
         return new VersionGate(route, RequireVersionTask.OF_CLIENT, clusterId, null);
     }
 
-    /** Decodes the request of another process's gate. */
+    /** Decodes another process's request to require a version. */
     public RequireVersionTask readTask(ByteReader in) throws MalformedException {
         return RequireVersionTask.read(in, leader);
     }
 
-    /** What the cluster is known to require. A leader may have confirmed more than a member has applied. */
+    /**
+     * Returns the minimum version that the cluster is known to require. The leader may have confirmed a higher version
+     * than this member has applied.
+     */
     public Version required() {
         return members == null ? confirmed.version : members.required().max(confirmed.version);
     }
 
-    /** Runs {@code send}, or fails {@code reply} with a certain outcome. Does not block. */
+    /**
+     * Runs {@code send} once all members are known to support {@code needed}. Otherwise fails {@code reply} with an
+     * outcome that says that the command was not applied. Does not block.
+     */
     public void pass(Version needed, long deadlineNanos, Reply<?> reply, Runnable send) {
         Confirmed known = confirmed;
         long cluster = clusterId.getAsLong();
@@ -82,7 +91,10 @@ public final class VersionGate {
         confirmed = new Confirmed(cluster, confirmed.clusterId == cluster ? confirmed.version.max(version) : version);
     }
 
-    /** The command was not sent, whatever became of the requirement. */
+    /**
+     * Converts a failure to require a version into the command's failure. The outcome is never unknown, because the
+     * command itself was not sent.
+     */
     private static Failure forCommand(Version needed, Failure failure) {
         if (Calls.isUnknownKind(CallKind.REQUIRE_VERSION, failure.text())) {
             return refusal(
@@ -100,7 +112,10 @@ public final class VersionGate {
                 : failure;
     }
 
-    /** Every release reports this kind at once, as a refusal that may be retried. It would not know a new kind. */
+    /**
+     * Returns the failure for a command that some member cannot apply. It reuses {@code REFUSED_TRANSFER}, which every
+     * release reports immediately as a retryable refusal. Older releases would not know a new failure kind.
+     */
     static Failure refusal(Version needed, String obstacles) {
         return Replies.failure(
                 Failure.Kind.REFUSED_TRANSFER,

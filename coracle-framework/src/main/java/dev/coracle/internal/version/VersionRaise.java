@@ -24,27 +24,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises the version that the cluster requires, on the leader:
+ * Raises the minimum version that the cluster requires. The leader takes these steps:
  *
  * <ol>
- *   <li>Asks all members for their versions, so that a refused command leaves the way back open.
- *   <li>Raises the {@link VersionFloor} of each. None of them adds an older node after its answer.
- *   <li>Commits an entry without effect, which decides every addition that they proposed before.
- *   <li>Checks that no member was added. From here on, all present and future members have the floor.
- *   <li>Commits the requirement, which is now safe however late it happens and whoever leads meanwhile.
+ *   <li>It asks all members for their versions. If any is too old, nothing has changed, and a rollback is still
+ *       possible.
+ *   <li>It raises the {@link VersionFloor} of each member. After responding, a member no longer adds older nodes.
+ *   <li>It commits a no-op entry, which settles every member addition that was proposed earlier.
+ *   <li>It checks that no member was added. From here on, all present and future members have the floor.
+ *   <li>It commits the requirement, which is now safe however late that happens and whichever member is the leader by
+ *       then.
  * </ol>
  */
 public final class VersionRaise implements RequireVersionTask.Leader {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** Every release applies the update of a non-member without effect. */
+    /** A no-op entry: every release applies the update of a non-member without effect. */
     private static final Envelope.RecordMember BARRIER = new Envelope.RecordMember(RawNode.NONE, "", 0);
 
     private final VersionFloor floor;
     private final VersionCall calls;
     private final Timing timing;
 
-    /** The requests that share each raise in progress, oldest first. Guarded by itself. */
+    /**
+     * For each version that is being required, the requests that wait for the outcome, oldest first. The map is its own
+     * lock.
+     */
     private final Map<Version, List<CompletableFuture<Optional<Failure>>>> running = new HashMap<>();
 
     public VersionRaise(VersionFloor floor, VersionCall calls, Timing timing) {
@@ -70,7 +75,10 @@ public final class VersionRaise implements RequireVersionTask.Leader {
         var unused = outcome.thenAccept(failure -> failure.ifPresentOrElse(reply::failed, () -> reply.done(Done.DONE)));
     }
 
-    /** Joins the raise in progress, or begins one. Completes with its failure, if it has one. */
+    /**
+     * Joins the attempt to require this version that is in progress, or starts one. The future completes with the
+     * failure, or empty on success.
+     */
     private CompletableFuture<Optional<Failure>> shared(Version needed, TaskContext local) {
         CompletableFuture<Optional<Failure>> outcome = new CompletableFuture<>();
         List<CompletableFuture<Optional<Failure>>> waiting;
@@ -85,7 +93,7 @@ public final class VersionRaise implements RequireVersionTask.Leader {
             synchronized (running) {
                 running.remove(needed);
             }
-            // One future for all would release the newest command first.
+            // Complete the requests in order. A single shared future would release the newest command first.
             waiting.forEach(request -> request.complete(failure));
         };
         new Round(
