@@ -1,11 +1,15 @@
-/** Messages, snapshots and requests between our own nodes, and raftify's service, over gRPC. */
+/**
+ * A gRPC transport for Raft messages, snapshots and requests between Coracle nodes, which also serves raftify's
+ * service.
+ */
 @SuppressWarnings("module") // The modules that get exports are built later, so the compiler cannot find them
 module dev.coracle.transport.grpc {
     requires transitive dev.coracle.node;
     requires transitive dev.coracle.codec;
     requires transitive io.grpc;
     requires io.grpc.netty;
-    // gRPC's and Guava's jars name no modules that they need. These two are resolved for them alone.
+    // The jars of gRPC and Guava do not declare their module dependencies. The next two modules are required only for
+    // them.
     requires com.google.common.util.concurrent.internal;
     requires io.netty.codec.http2;
     requires io.netty.buffer;

@@ -56,7 +56,10 @@ public final class FileDisk implements Disk {
 
     private static final String NO_FILE = ".coracle-no-such-file";
 
-    /** A lock on Windows also keeps readers out of its range, such as {@code wal verify}. So it begins beyond all data. */
+    /**
+     * The offset at which file locks start on Windows. It lies beyond all data, because a Windows lock also blocks
+     * readers of its range, such as {@code wal verify}.
+     */
     private static final long WINDOWS_LOCK_START = 1L << 62;
 
     /** Creates a disk that accesses the default file system. */
@@ -223,7 +226,7 @@ public final class FileDisk implements Disk {
     @Override
     public void syncDirectory(Path directory) throws IOException {
         if (WindowsFiles.isWindows(directory)) {
-            // Java cannot open a directory there. One that is missing still fails.
+            // Java cannot open, and so cannot sync, a directory on Windows. Just check that the directory exists.
             attributes(directory);
             return;
         }
@@ -301,7 +304,7 @@ public final class FileDisk implements Disk {
         private final FileChannel channel;
         private final long lockStart;
 
-        /** Changes only on Windows, where it is the path. */
+        /** The file's identity. It changes only on Windows, where the path is used instead of an inode. */
         private volatile Object inode;
 
         private boolean locked;

@@ -166,9 +166,9 @@ public interface LogStore extends AutoCloseable {
     }
 
     /**
-     * Returns a number that rises while {@link #makeRoom} refuses writes and the store's background work is advancing towards
-     * room for them. A node then waits longer before it decides that its disk hangs. Any thread may call this, and it must not
-     * block.
+     * Returns a counter that increases while {@link #makeRoom} is refusing writes and the store's background work is
+     * making progress toward freeing space. The node then waits longer before it reports a hanging disk. Any thread may
+     * call this, and it must not block.
      */
     default long progressTowardsRoom() {
         return 0;

@@ -124,9 +124,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets whether an entry is applied only once a commit index that covers it is on this node's disk. A restart then
-         * replays all that was ever applied, without a leader. This costs another sync before each batch is applied. The
-         * default is false, with which only configuration changes wait.
+         * Sets whether an entry is applied only after a commit index that covers it is durable on this node. A
+         * restarted node can then replay everything that it ever applied, without a leader. This costs an extra sync
+         * before each batch is applied. The default is false, in which case only configuration changes wait for that
+         * sync.
          */
         public Builder durableCommits(boolean value) {
             settings.durableCommits = value;
@@ -134,15 +135,19 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets which proposals are accepted although the log {@linkplain LogStore#hasSpace has no room} for commands, as configuration
-         * changes are. They should be few and small. The test runs on the node's loop. By default there are none.
+         * Sets a predicate for proposals that are accepted even when the log
+         * {@linkplain LogStore#hasSpace has no space} for commands, as configuration changes are. Such proposals should
+         * be few and small. The predicate runs on the node's event loop. By default, it matches nothing.
          */
         public Builder useReserveFor(Predicate<Entry> value) {
             settings.usesReserve = Objects.requireNonNull(value, "useReserveFor");
             return this;
         }
 
-        /** Sets the name by which the log line of a failure tells this node from those of other groups in its process. */
+        /**
+         * Sets the group name that is included when a failure is logged, to distinguish this node from those of other
+         * groups in the same process.
+         */
         public Builder groupName(String value) {
             settings.groupName = Objects.requireNonNull(value, "groupName");
             return this;
@@ -376,11 +381,15 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Makes the node draw on limits that it shares with the nodes of other groups, in addition to its own limits. It
-         * then also keeps entries for lagging followers in at most a quarter of the log's remaining room. Unless
-         * {@link #snapshotEntries} or {@link #checkpoints} is set, it takes a snapshot after only 5,000 entries if the last
-         * one is a second old. The default of {@link #snapshotBytes} falls to 1/512 of the log's remaining room. By
-         * default a node shares nothing.
+         * Makes the node draw on memory limits that it shares with the nodes of other groups, in addition to its own
+         * limits. By default, a node shares nothing. Sharing also changes how much of the log the node uses:
+         *
+         * <ul>
+         *   <li>Entries for lagging followers may take at most a quarter of the log's remaining space.
+         *   <li>Unless {@link #snapshotEntries} or {@link #checkpoints} is set, a snapshot is taken after only 5,000
+         *       entries if the last one is a second old.
+         *   <li>The default of {@link #snapshotBytes} is capped at 1/512 of the log's remaining space.
+         * </ul>
          */
         public Builder sharedLimits(SharedLimits value) {
             settings.budgets = value.budgets;
@@ -469,7 +478,10 @@ public final class NodeConfig implements Cloneable {
             return this;
         }
 
-        /** Sets a text that begins the node's log lines, to tell the nodes of one process apart. A custom {@link #logger} does not get it. */
+        /**
+         * Sets a prefix for the node's log messages, to distinguish the nodes of one process. The prefix is not applied
+         * to a custom {@link #logger}.
+         */
         public Builder logPrefix(String value) {
             settings.logPrefix = value;
             if (settings.logger instanceof Slf4jRaftLogger) {

@@ -522,7 +522,7 @@ public final class RaftNode implements AutoCloseable {
 
         @Override
         public long restNanos(long nowNanos) {
-            // A stopped node gives the worker no more turns, so a timer of its own would stay due for ever.
+            // A stopped node no longer runs this worker, so its timer would otherwise stay due forever.
             return lifecycle.hasStopped() ? Long.MAX_VALUE : agent.restNanos(nowNanos);
         }
 

@@ -4,12 +4,15 @@ import dev.coracle.node.internal.base.Budgets;
 import dev.coracle.node.transport.ByteBudget;
 
 /**
- * The limits that the nodes of many groups in one process share; see {@link NodeConfig.Builder#sharedLimits}. They cover
- * unfinished requests, received messages, entries that wait for the disk, a majority, a follower or the state machine, and the
- * caches of the logs. One node gets at most a quarter of each. Thread-safe.
+ * Memory limits that the nodes of many groups in one process share; see {@link NodeConfig.Builder#sharedLimits}. They
+ * cover unfinished requests, received messages, log caches, and entries that are waiting to be written, replicated or
+ * applied. One node may use at most a quarter of each limit. This class is thread-safe.
  */
 public final class SharedLimits {
-    /** The heap beyond which no limit grows. A quarter of each then matches the defaults of a node on its own. */
+    /**
+     * The heap size above which the limits stop growing. At this size, a quarter of each limit equals the default of a
+     * standalone node.
+     */
     private static final long MAX_HEAP_BYTES = 4L << 30;
 
     final Budgets budgets;
@@ -31,7 +34,8 @@ public final class SharedLimits {
                 new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 16),
                 new ByteBudget(heap / 32),
-                // As large as the budget of requests, so it rarely refuses before requests time out.
+                // This budget is as large as the one for requests, so that it rarely rejects anything before the
+                // requests time out.
                 new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 32),
                 new ByteBudget(heap / 16),

@@ -75,8 +75,9 @@ public interface StateMachine {
     }
 
     /**
-     * Returns the first entry that the log should keep although a snapshot covers it, as long as the disk has room; by default
-     * none. The event loop's thread calls this, so it must be thread-safe and must not block.
+     * Returns the lowest log index that the state machine still needs. The log retains entries from this index on, even
+     * if a snapshot covers them, as long as the disk has space. The default, {@link Long#MAX_VALUE}, retains nothing.
+     * The event loop's thread calls this, so it must be thread-safe and must not block.
      */
     default long firstNeededIndex() {
         return Long.MAX_VALUE;
@@ -115,9 +116,9 @@ public interface StateMachine {
     }
 
     /**
-     * Describes work that a reply is doing on the applying thread, such as "running a command", or returns null if there is
-     * none. The warning about a hang then names that work instead of an entry or a query. The event loop's thread calls this,
-     * so it must be thread-safe and must not block.
+     * Describes work that a reply callback is running on the apply thread, such as "running a command", or returns null
+     * if there is none. If the thread hangs, the warning names that work instead of an entry or a query. The event
+     * loop's thread calls this, so it must be thread-safe and must not block.
      */
     default @Nullable String unloggedWork() {
         return null;

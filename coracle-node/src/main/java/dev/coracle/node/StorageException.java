@@ -18,8 +18,9 @@ public class StorageException extends Exception {
     }
 
     /**
-     * Tells whether {@link LogStore#read} may succeed later, as after a lack of file descriptors. Such a failure is the one
-     * exception to the rule above: the store remains usable, and the node reads again after a pause.
+     * Returns true if a failed {@link LogStore#read} may succeed later, for example because the process ran out of file
+     * descriptors. Unlike after other storage failures, the store then remains usable, and the node retries the read
+     * after a backoff.
      */
     public boolean isTemporary() {
         return false;

@@ -100,7 +100,10 @@ public interface StorageObserver {
      */
     default void onApplied(long nanos, int entries) {}
 
-    /** Called on a host before each {@link #onApplied} of a replica, with the name of its group. */
+    /**
+     * Called on a host when a replica has applied a batch of entries, just before {@link #onApplied}, to attribute the
+     * batch to its group.
+     */
     default void onGroupApplied(String group, long nanos, int entries) {}
 
     /**
@@ -131,14 +134,14 @@ public interface StorageObserver {
     default void onSendFailed(long to) {}
 
     /**
-     * Called on the leader when a member has {@linkplain Vitals#silentPeers not answered} for two election timeouts,
-     * and when it answers again. The tracking restarts in each term.
+     * Called on the leader when a member has been {@linkplain Vitals#silentPeers unresponsive} for two election
+     * timeouts, and again when it responds. The tracking restarts in each term.
      */
     default void onPeerSilent(long peer, boolean silent) {}
 
     /**
-     * Like {@link #onPeerSilent}, but for a whole host, on the leader of the hosts. There, that method is called for single
-     * replicas as well.
+     * Called on the leader of a cluster of hosts when a whole host becomes unresponsive, and again when it responds. In
+     * contrast, {@link #onPeerSilent} is also called for individual replicas.
      */
     default void onHostSilent(long host, boolean silent) {}
 }

@@ -4,14 +4,14 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Early signs of trouble in a node and its cluster. Later versions may add components, so use the accessors rather than
- * the constructor or a record pattern.
+ * Health indicators of a node and its cluster that give early warning of problems. Later versions may add components,
+ * so use the accessors rather than the constructor or a record pattern.
  *
- * @param silentPeers on a leader, the ascending ids of the members that have not answered for two election timeouts;
+ * @param silentPeers on a leader, the sorted IDs of the members that have not responded for two election timeouts;
  *     empty on other nodes
- * @param toleratedFailures on a leader, how many more voters may fail before commits stop; -1 on other nodes. A voter
- *     counts as failed while it is silent, or takes more than three election timeouts to store committed entries. It is 0
- *     while the leader's own state machine hangs
+ * @param toleratedFailures on a leader, the number of additional voters that can fail before commits stop; -1 on other
+ *     nodes. A voter counts as failed while it is unresponsive, or takes more than three election timeouts to store
+ *     committed entries. The value is 0 while the leader's own state machine hangs
  * @param unappliedAge how long the oldest unapplied entry has been known to be committed; zero if there is none
  * @param usableBytes the free space on the log's disk, or -1 if it is unknown
  */

@@ -15,8 +15,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Renames and deletes files on Windows as other systems do. There, a deleted file may keep its name until its last handle is closed, and an
- * open file cannot be replaced. But a file that Java's channels have open can be renamed, so it is first given a name that nobody uses.
+ * Emulates POSIX rename and delete semantics on Windows. On Windows, a deleted file may keep its name until its last
+ * handle is closed, and an open file cannot be replaced. A file opened through a Java channel can be renamed, however,
+ * so this class first moves it to an unused name.
  */
 final class WindowsFiles {
     private static final String DELETED = ".coracle-deleted";
@@ -24,32 +25,38 @@ final class WindowsFiles {
     private static final long FIRST_PAUSE_MILLIS = 4;
     private static final long LAST_PAUSE_MILLIS = 512;
 
-    /** A change of a directory. */
+    /** A file system operation, such as a rename or a deletion, that can be retried. */
     interface Change {
         void make() throws IOException;
     }
 
     private WindowsFiles() {}
 
-    /** Tells whether a path is on the file system of Windows. Linux has the view "dos" too. */
+    /**
+     * Checks whether a path is on a Windows file system. The "dos" attribute view alone is not enough, because Linux
+     * supports it too.
+     */
     static boolean isWindows(Path path) {
         Set<String> views = path.getFileSystem().supportedFileAttributeViews();
         return views.contains("dos") && !views.contains("posix");
     }
 
-    /** Tells whether a name is that of a deleted file which is still open. */
+    /** Checks whether a file name marks a file that was deleted while it was still open. */
     static boolean isDeleted(String name) {
         return name.endsWith(DELETED);
     }
 
-    /** Repeats a refused change for about a second, since virus scanners and indexers open new files for a moment. */
+    /**
+     * Runs an operation, and retries it for about a second while the file is in use. Virus scanners and indexers
+     * briefly open new files.
+     */
     static void retry(Change change) throws IOException {
         for (long millis = FIRST_PAUSE_MILLIS; ; millis *= 2) {
             try {
                 change.make();
                 return;
             } catch (FileSystemException e) {
-                // A sharing violation has no class of its own.
+                // The JDK reports a sharing violation as a plain FileSystemException.
                 boolean inUse = e instanceof AccessDeniedException || e.getClass() == FileSystemException.class;
                 if (!inUse || millis > LAST_PAUSE_MILLIS) {
                     throw e;
@@ -67,7 +74,7 @@ final class WindowsFiles {
         try {
             Files.delete(path);
         } catch (DirectoryNotEmptyException e) {
-            // A process may have been killed between the two steps of a deletion.
+            // Remove leftovers of a process that was killed between renaming a file and deleting it.
             try (DirectoryStream<Path> children = Files.newDirectoryStream(path)) {
                 FileDisk.names(children).stream()
                         .filter(WindowsFiles::isDeleted)
@@ -77,7 +84,7 @@ final class WindowsFiles {
         }
     }
 
-    /** Replaces a file that is open. NB: this takes two steps, between which there is no such file. */
+    /** Replaces a file that is open. This is not atomic: the target briefly does not exist. */
     static void replaceOpen(Path from, Path to) throws IOException {
         Path aside = moveAside(to);
         try {
@@ -98,7 +105,8 @@ final class WindowsFiles {
         try {
             Files.delete(aside);
         } catch (IOException e) {
-            // Its name is free, and it is not listed. It goes with its last handle, or with its directory.
+            // Ignore the failure. The file's original name is free and listings hide it, and it disappears with its
+            // last handle or its directory.
         }
     }
 }

@@ -20,9 +20,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * The two agents that run the event loops and the storage writers of all nodes of a host. They have no threads:
- * {@link HostPools} gives each a thread, and a simulation gives them turns. Neither needs a turn unless it is woken or its
- * {@link Agent#restNanos} have passed.
+ * The two workers that run the event loops and the storage writers of all nodes on a host. They have no threads of
+ * their own: {@link HostPools} gives each a thread, and a simulation calls them directly. Neither needs to run unless
+ * it is woken or its {@link Agent#restNanos} have passed.
  */
 public final class HostAgents {
     private final Clock clock;
@@ -32,11 +32,11 @@ public final class HostAgents {
     private BooleanSupplier isOverloaded;
 
     /**
-     * Creates the agents. The caller runs them, and the log's housekeeping.
+     * Creates the workers. The caller must run them, and also the log's housekeeping.
      *
-     * @param log its {@code sync} makes the writes of all nodes durable
+     * @param log the shared log, whose {@code sync} makes the writes of all nodes durable
      * @param flush sends the messages of all nodes, after each round of their event loops
-     * @param onError receives the failure of a sync or a flush
+     * @param onError receives the exception of a failed sync or flush
      */
     public HostAgents(LogStore log, Runnable flush, Clock clock, Consumer<Throwable> onError) {
         this.clock = clock;
@@ -45,7 +45,10 @@ public final class HostAgents {
         isOverloaded = loops::isOverloaded;
     }
 
-    /** Says when the nodes that are added later count as overloaded. For a simulation, whose rounds take no time. */
+    /**
+     * Sets the condition under which nodes that are added later count as overloaded. A simulation needs this, because
+     * its rounds take no time.
+     */
     public void simulateOverload(BooleanSupplier condition) {
         isOverloaded = condition;
     }
@@ -79,7 +82,7 @@ public final class HostAgents {
         return new Node(node, config, onError);
     }
 
-    /** A node of the host. Its agents need no turns while they are idle. */
+    /** One node on the host. Its workers do not need to be run while they are idle. */
     public final class Node {
         final Applier applier;
         final SnapshotWriter snapshotWriter;
@@ -112,7 +115,10 @@ public final class HostAgents {
             return applier;
         }
 
-        /** Returns the agent that writes snapshots. Two of a host's nodes write one at once. */
+        /**
+         * Returns the worker that writes this node's snapshots. At most two nodes on a host write snapshots
+         * concurrently.
+         */
         public Agent snapshotWriter() {
             return limitedSnapshotWriter;
         }
@@ -123,8 +129,8 @@ public final class HostAgents {
         }
 
         /**
-         * Takes a closed node out of the rounds, and lets its agents clean up on the calling thread. Waits for a round
-         * in progress. The caller must have stopped running the node's other agents.
+         * Stops scheduling a closed node, and lets its workers clean up on the calling thread. Waits for a round that
+         * is in progress. The caller must have stopped running the node's other workers.
          */
         public void close() {
             leaveRounds();
@@ -134,7 +140,7 @@ public final class HostAgents {
             }
         }
 
-        /** Takes a closed node out of the rounds, and fails its open requests. */
+        /** Stops scheduling a closed node's event loop and storage writer, and fails its unfinished requests. */
         void leaveRounds() {
             loopHandle.withdraw();
             writerHandle.withdraw();
@@ -143,7 +149,10 @@ public final class HostAgents {
             loop.doWork(clock.nanoTime());
         }
 
-        /** Closes the state machine's views that no snapshot was written from. It follows {@link #leaveRounds}, and may block. */
+        /**
+         * Closes the state machine's pinned snapshots that were never written. Call this after {@link #leaveRounds}. It
+         * may block.
+         */
         void closeViews() {
             loop.closeViews();
             if (!snapshotWriter.isAbandoned()) {

@@ -30,18 +30,33 @@ import org.slf4j.LoggerFactory;
  * work that may block. Thread-safe.
  */
 public final class HostPools implements AutoCloseable {
-    /** The pools. They are separate, so that work of one kind can wait for work of another. */
+    /**
+     * The kinds of work that have their own thread pool. Separate pools let work of one kind wait for work of another
+     * without deadlock.
+     */
     public enum Kind {
-        /** State machines, listeners and codecs. All shards of a type may block at once, for example on one database. */
+        /**
+         * The pool for state machines, listeners and codecs. It can grow large, because all shards of a type may block
+         * concurrently, for example on one database.
+         */
         APPLY(Math.min(8, Runtime.getRuntime().availableProcessors()), MAX_THREADS),
-        /** Snapshots, reads of old entries, helpers of housekeeping, workers, and the stops of replicas. */
+        /**
+         * The pool for slow work: writing snapshots, reading old entries, log maintenance helpers, background workers,
+         * and stopping replicas.
+         */
         SLOW(3, MAX_THREADS),
-        /** What must go on whatever the state machines do: timers, the log's housekeeping, and the host's own groups. */
+        /**
+         * The pool for work that must continue even if all state machines block: timers, log maintenance, and the
+         * host's own groups.
+         */
         RESERVED(2, 64),
-        /** The codecs and checks of groups with appliers of their own, which must neither wait for other machines nor stop timers. */
+        /**
+         * The pool for the codecs and command checks of groups with a dedicated apply thread. They must neither wait
+         * for other state machines nor delay timers.
+         */
         CODEC(2, MAX_THREADS),
 
-        /** The callbacks of futures. */
+        /** The pool that runs the callbacks of futures. */
         CALLBACK(2, 256);
 
         private final int baseThreads;
@@ -53,10 +68,12 @@ public final class HostPools implements AutoCloseable {
         }
     }
 
-    /** The most threads of a pool that runs state machines. It suffices if each of 256 groups blocks three. */
+    /**
+     * The maximum size of a pool that runs state machines. It is enough for each of 256 groups to block three threads.
+     */
     private static final int MAX_THREADS = 776;
 
-    /** How long a node's stop waits for its state machine. */
+    /** How long stopping a node waits for its state machine to return. */
     private static final long CLOSE_TIMEOUT_NANOS = 5_000_000_000L;
 
     /** The longest sleep of the log's housekeeping, which measures the free disk space. */
@@ -69,7 +86,7 @@ public final class HostPools implements AutoCloseable {
     private final Consumer<Throwable> onError;
     private final Map<Kind, GrowingPool> pools = new EnumMap<>(Kind.class);
 
-    // Set by start. Guarded by this.
+    // These fields are set by start(), and guarded by this.
     private @Nullable HostAgents agents;
     private @Nullable AgentRunner loops;
     private @Nullable AgentRunner storage;
@@ -146,7 +163,7 @@ public final class HostPools implements AutoCloseable {
         try {
             return new RunningNode(node, agents.add(node, config, onNodeError), reserved, onNodeError);
         } catch (RuntimeException | Error e) {
-            // Some of its agents may be running.
+            // Close the node, because some of its workers may already be running.
             node.close();
             throw e;
         }
@@ -179,7 +196,7 @@ public final class HostPools implements AutoCloseable {
         private final Handle snapshotWriter;
         private final Handle entryReader;
 
-        // Exactly one of them is set.
+        // Exactly one of ownApplier and pooledApplier is non-null.
         private final @Nullable AgentRunner ownApplier;
         private final @Nullable Handle pooledApplier;
 
@@ -216,7 +233,8 @@ public final class HostPools implements AutoCloseable {
             if (ownApplier != null) {
                 ownApplier.close();
             }
-            // Not on this thread, since it may hang, and not on the pool for slow work, which may be full of stops.
+            // Close the pinned snapshots on another thread, because that may hang. Avoid the slow-work pool, which may
+            // be fully occupied by stopping replicas.
             Handle views = pool(ownApplier == null ? Kind.APPLY : Kind.RESERVED).execute(hosted::closeViews);
             awaitOrAbandon(views, hosted.snapshotWriter, clock.nanoTime() + CLOSE_TIMEOUT_NANOS);
             entryReader.awaitEnd();

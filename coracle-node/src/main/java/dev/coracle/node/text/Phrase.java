@@ -3,50 +3,51 @@ package dev.coracle.node.text;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The words of warnings and failures on which members, status pages and tools base a decision. Reports carry these facts only as
- * text, and released versions search that text, so the words never change. The rest of a text may.
+ * Fixed phrases in warnings and error messages that members, status pages and tools search for. Reports carry these
+ * facts only as text, and released versions match on it, so the phrases must never change. The rest of a message may
+ * change.
  */
 public enum Phrase {
-    /** In the warning about a state machine or a disk that hangs. */
+    /** Occurs in the warning that a state machine or a disk hangs. */
     HANGS(" hangs: "),
 
-    /** Begins the warning about a disk that hangs. Contains {@link #HANGS}. */
+    /** Starts the warning that a disk hangs. It contains {@link #HANGS}. */
     DISK_HANGS("its disk hangs: "),
 
-    /** The whole warning about a disk that takes no new entries. */
+    /** The complete warning that a disk is too full to accept new entries. */
     DISK_FULL("its disk is nearly full"),
 
-    /** Begins the reason why a member that hears no leader is not ready. */
+    /** Starts the unready reason of a member that knows no leader. */
     NO_LEADER("it knows no leader"),
 
     /** Begins the warning of a host that is ready although the hosts have no leader. */
     GROUPS_SERVE_ALONE("it knows no leader of the hosts, but its groups serve"),
 
-    /** In the warning of a learner that has asked to become a voter. */
+    /** Occurs in the warning of a learner that is waiting to be promoted to a voter. */
     AWAITS_VOTE(" does not vote yet: "),
 
-    /** Begins a host's sentence about one of its replicas. */
+    /** Starts a host's warning about one of its replicas. */
     REPLICA("its replica of "),
 
-    /** The problem of a host that has not answered the planner. */
+    /** The placement problem reported for a host that has not responded to the planner. */
     HOST_SILENT("it does not answer"),
 
-    /** In the failure of a drain whose time ended before the host's replicas were gone. */
+    /** Occurs in the error of a drain that timed out before all the host's replicas had moved. */
     STILL_DRAINING("have not given up"),
 
-    /** Begins the failure of a backup that found no running replica of a group. */
+    /** Starts the error of a backup that found no running replica of a group. */
     GROUP_DOWN("no host can back up"),
 
-    /** In a host's refusal of a request that is meant for a single member. */
+    /** Occurs in the error with which a host rejects a request that is meant for a standalone member. */
     IS_HOST("this is a RaftHost"),
 
-    /** Precedes the kind of cluster that a refused caller has asked for. */
+    /** Precedes the cluster kind that the caller expected, in the error for a cluster of the wrong kind. */
     CALLER_EXPECTS("the caller expects "),
 
-    /** Begins the description of that kind for a cluster of hosts. */
+    /** Starts the description of a cluster of hosts, in the error for a cluster of the wrong kind. */
     HOST_KIND("a RaftHost"),
 
-    /** In the failure of a request about placement to a host that does not know it. */
+    /** Occurs in the error for a placement request to a host that is too old to support it. */
     OLDER_HOST("runs an older Coracle");
 
     private final String words;
@@ -55,17 +56,17 @@ public enum Phrase {
         this.words = words;
     }
 
-    /** The words, for whoever writes the text. */
+    /** Returns the phrase, for use in building a message. */
     public String words() {
         return words;
     }
 
-    /** Whether a text has the words anywhere. */
+    /** Returns true if the message contains this phrase. */
     public boolean isIn(@Nullable String text) {
         return text != null && text.contains(words);
     }
 
-    /** Whether a text begins with the words. */
+    /** Returns true if the message starts with this phrase. */
     public boolean begins(@Nullable String text) {
         return text != null && text.startsWith(words);
     }

@@ -1,4 +1,7 @@
-/** Words that one module writes and another recognizes. The package is exported only to Coracle's own modules, and is not API. */
+/**
+ * Fixed message phrases that one module writes and another recognizes. The package is exported only to Coracle's own
+ * modules, and is not API.
+ */
 @NullMarked
 package dev.coracle.node.text;
 

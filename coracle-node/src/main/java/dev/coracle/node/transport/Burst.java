@@ -55,7 +55,7 @@ public final class Burst {
      */
     private static final Set<Burst> WAITING = ConcurrentHashMap.newKeySet();
 
-    /** The current batch within {@link #runUnbatched}. */
+    /** A marker for the current batch inside {@link #runUnbatched}, which disables deferring. */
     private static final Burst NEVER = new Burst(false);
 
     private static final ScheduledThreadPoolExecutor TIMER = newTimer();
@@ -80,8 +80,9 @@ public final class Burst {
     private int ticks;
 
     /**
-     * The flush that was deferred last, unless it has been taken. Most items repeat it, and then need no lock. An item is
-     * queued with a lock or an atomic update before this is read, so a flush that is taken later finds it.
+     * The most recently deferred flush, or null once it has been taken to run. Most items defer the same flush again,
+     * and can then skip the lock. That is safe because an item is queued with a lock or an atomic update before this
+     * field is read, so a later flush sees the item.
      */
     private volatile @Nullable Flush latest;
 
@@ -102,7 +103,7 @@ public final class Burst {
         return this == other;
     }
 
-    /** The identity hash of an object whose monitor is held would inflate that monitor. */
+    /** Returns a precomputed hash, because computing the identity hash of a locked object would inflate its monitor. */
     @Override
     public int hashCode() {
         return hash;
@@ -123,7 +124,10 @@ public final class Burst {
         run(items, work, true);
     }
 
-    /** Like {@link #run}, for work that is short and runs no application code. It saves the wake-ups of the timer. */
+    /**
+     * Runs a batch like {@link #run}, but without the timer, which saves its wake-ups. Use this only for short work
+     * that runs no application code.
+     */
     public static void runUnwatched(int items, Runnable work) {
         run(items, work, false);
     }
@@ -148,7 +152,10 @@ public final class Burst {
         }
     }
 
-    /** Runs {@code work} so that nothing in it is deferred. For a simulation, in which the timer's real thread must not act. */
+    /**
+     * Runs {@code work} with deferring disabled. A simulation uses this, because the timer's real thread must not
+     * interfere with it.
+     */
     public static void runUnbatched(Runnable work) {
         Burst outer = CURRENT.get();
         CURRENT.set(NEVER);
@@ -169,8 +176,8 @@ public final class Burst {
     }
 
     /**
-     * Like {@link #defer}, but also works while the deferred flushes are being run. They can thus share a further flush,
-     * which follows them.
+     * Defers a flush like {@link #defer}, but also while the deferred flushes are already running. Those flushes can
+     * then share one further flush, which runs after them.
      */
     public static boolean deferBehindOthers(Flush flush) {
         Burst burst = CURRENT.get();

@@ -5,24 +5,27 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Memory that the groups of a host share for one purpose. Each group draws on it through a {@link Share}. Thread-safe.
+ * A memory budget that the groups on a host share for one purpose. Each group draws on it through a {@link Share}. This
+ * class is thread-safe.
  *
- * <p>A share may grow to a quarter of what the other shares have left. So groups that hang or are flooded leave room
- * for the others, and groups that are equally busy get equal parts. Two exceptions keep every group going: a share may
- * always hold a few small items, and an empty share may take one item of any size unless the budget is used up. What
- * hanging owners hold does not count for the latter, up to a limit, since nobody knows when they will release it.
+ * <p>A share may grow to a quarter of what the other shares leave free. Groups that hang or are overloaded therefore
+ * leave capacity for the others, and equally busy groups get equal amounts.
+ *
+ * <p>Two exceptions guarantee progress: a share may always hold a few small items, and an empty share may take one item
+ * of any size unless the budget is exhausted. For the second exception, memory held by hanging groups is ignored up to
+ * a limit, because it may never be released.
  */
 public final class ByteBudget {
     /** What each share may hold even if the budget is used up. */
     private static final int GUARANTEED_BYTES = 8 << 10;
 
     /**
-     * A budget holds at least this many of its largest items. Eight shares that take all they can and never release it
-     * then hold at most 15 of them.
+     * The minimum size of a budget, as a multiple of its largest item. Eight shares that take all they can and never
+     * release it then hold at most 15 such items.
      */
     private static final int MIN_ITEMS = 16;
 
-    /** Hanging owners may hold this many times the size without blocking the others. */
+    /** Hanging groups may hold this multiple of the budget's size before they block the other groups. */
     private static final int MAX_HANGING_SIZES = 3;
 
     // Guarded by this.
@@ -42,7 +45,7 @@ public final class ByteBudget {
         this.size = size;
     }
 
-    /** Opens a share whose owner never waits for room. */
+    /** Opens a share for an owner that never waits for capacity, and so needs no wake-up callback. */
     public Share open(long largestItemBytes) {
         return open(largestItemBytes, () -> {});
     }
@@ -163,7 +166,10 @@ public final class ByteBudget {
         serveWaiting();
     }
 
-    /** Reserves the free room for the waiting shares before it wakes them, so that no busy share takes it first. */
+    /**
+     * Reserves free capacity for the waiting shares and then wakes them, so that a busy share cannot take the capacity
+     * first.
+     */
     private void serveWaiting() {
         for (Share next = reserveForNext(); next != null; next = reserveForNext()) {
             next.wake.run();
@@ -182,7 +188,10 @@ public final class ByteBudget {
 
     /** One group's part of a budget. Thread-safe. */
     public static final class Share {
-        /** The share of a group that has its process to itself. It refuses nothing, counts nothing and takes no lock. */
+        /**
+         * An unlimited share, for a group that is alone in its process. It accepts everything, counts nothing and takes
+         * no lock.
+         */
         public static final Share UNLIMITED = new Share(null, () -> {});
 
         private final @Nullable ByteBudget budget;
@@ -194,7 +203,10 @@ public final class ByteBudget {
         /** The part of {@link #held} that was set aside while the owner waited, and that it has not taken yet. */
         private long reserved;
 
-        /** What the owner waits for. Positive exactly while this share is in the budget's queue. */
+        /**
+         * The number of bytes that the owner is waiting for. It is positive exactly while this share is in the budget's
+         * wait queue.
+         */
         private long wanted;
 
         private boolean hangs;
@@ -225,48 +237,51 @@ public final class ByteBudget {
             return budget == null ? Long.MAX_VALUE : budget.room(this);
         }
 
-        /** Takes the bytes if there is room, and returns whether it did. */
+        /** Acquires the given number of bytes if the budget allows it, and returns true on success. */
         public boolean tryTake(long bytes) {
             return budget == null || budget.tryTake(this, bytes);
         }
 
         /**
-         * Takes the bytes if there is room, and returns whether it did. If not, the owner must try again when it is
-         * woken, and whenever it has released bytes of its own.
+         * Acquires the given number of bytes if the budget allows it, and returns true on success. Otherwise, the owner
+         * must retry when it is woken, and whenever it has released bytes itself.
          */
         public boolean takeOrWait(long bytes) {
             return budget == null || budget.takeOrWait(this, bytes);
         }
 
-        /** Counts bytes that are in memory already, even if there is no room for them. */
+        /** Charges bytes that are already in memory to this share, even if they exceed its limit. */
         public void take(long bytes) {
             if (budget != null && bytes != 0) {
                 budget.add(this, bytes);
             }
         }
 
-        /** Returns bytes that were taken. */
+        /** Releases previously acquired bytes to the budget. */
         public void release(long bytes) {
             if (budget != null && bytes != 0) {
                 budget.release(this, bytes);
             }
         }
 
-        /** Returns room for which the owner was woken, but which it no longer needed. An owner that waits calls this. */
+        /**
+         * Releases capacity that was reserved for a woken owner, but that the owner no longer needs. An owner that uses
+         * {@link #takeOrWait} must call this.
+         */
         public void releaseReserved() {
             if (budget != null) {
                 budget.releaseReserved(this);
             }
         }
 
-        /** Says whether the owner hangs, and so cannot release what it holds. */
+        /** Sets whether this share's owner is hanging, and so cannot release its bytes. */
         public void setHanging(boolean value) {
             if (budget != null) {
                 budget.setHanging(this, value);
             }
         }
 
-        /** Returns all that this share holds. Later calls count nothing. */
+        /** Releases all bytes that this share holds. Later calls on this share are not counted. */
         public void close() {
             if (budget != null) {
                 budget.close(this);

@@ -1,65 +1,79 @@
 package dev.coracle.transport.grpc;
 
 /**
- * Decides who may talk to this node, after the transport has compared version, cluster, group and receiver. Any thread
- * may call, also one of the network's: an answer must not wait for anything.
+ * Decides which peers and clients may communicate with this node, after the transport has checked the protocol version,
+ * cluster, group and receiver. The methods may be called on any thread, including network threads, and must not block.
  */
 public interface Admission {
-    /** Lets everybody in whose handshake fits. */
+    /** An admission policy that accepts every peer with a valid handshake. */
     Admission OPEN = new Admission() {};
 
-    /** The name of this node's cluster, which it states in its own handshakes; by default empty, for none. */
+    /**
+     * Returns the cluster name that this node sends in its handshakes. The default is an empty string, which sends no
+     * name.
+     */
     default String clusterName() {
         return "";
     }
 
-    /** What this node's cluster runs, which it states in its handshakes and requests; by default empty, for nothing. */
+    /**
+     * Returns the cluster kind, such as a store or an application, that this node sends in its handshakes and requests.
+     * The default is an empty string, which sends no kind.
+     */
     default String clusterKind() {
         return "";
     }
 
     /**
-     * Whether the port belongs to a process that is no member yet. Its id and its cluster's id then mean nothing, and the log
-     * and refused handshakes leave them out. By default false.
+     * Returns true if this process is not a cluster member yet. Its node ID and cluster ID are then meaningless, and
+     * are omitted from log messages and handshake refusals. The default is false.
      */
     default boolean isWaiting() {
         return false;
     }
 
     /**
-     * A handshake or a request states what its sender's cluster runs. Asked before the other methods. A refused caller gets
-     * a {@link CallException} that {@linkplain CallException#isOtherCluster names another cluster}.
+     * Decides whether to accept a handshake or request, based on the cluster kind that it states. This method is called
+     * before the other checks. A refused caller gets a {@link CallException} that
+     * {@linkplain CallException#isOtherCluster reports a different cluster}.
      *
-     * @param clusterKind empty if the sender does not say
+     * @param clusterKind the sender's cluster kind, or an empty string if it sent none
      */
     default Verdict admitKind(String clusterKind) {
         return Verdict.ACCEPTED;
     }
 
-    /** A node opens a stream to this one. A place to compare its incarnation and its certificate with what is known. */
+    /**
+     * Decides whether to accept a stream that a peer is opening to this node, for example by checking the peer's
+     * certificate and incarnation (the ID of its data directory).
+     */
     default Verdict admit(Handshake handshake, Connection connection) {
         return Verdict.ACCEPTED;
     }
 
-    /** A node to which this one opened a stream has accepted it and told its incarnation. */
+    /**
+     * Decides whether to keep a stream that this node opened, after the peer has accepted it and reported its
+     * incarnation (the ID of its data directory).
+     */
     default Verdict admitReceiver(long node, long incarnation) {
         return Verdict.ACCEPTED;
     }
 
     /**
-     * A single request arrived. By default as {@link #admitCall(long, Connection)} decides, whatever it asks for.
+     * Decides whether to accept an incoming request. The default ignores the kind of request, and delegates to
+     * {@link #admitCall(long, Connection)}.
      *
-     * @param from the id that the caller claims, or 0 if it claims none
-     * @param kind the kind of request, as {@link CallHandler} gets it
+     * @param from the node ID that the caller claims, or 0 if it claims none
+     * @param kind the kind of request, as passed to the {@link CallHandler}
      */
     default Verdict admitCall(long from, int kind, Connection connection) {
         return admitCall(from, connection);
     }
 
     /**
-     * A request or a message of raftify's service arrived.
+     * Decides whether to accept an incoming request, or a message for raftify's service, based on the caller alone.
      *
-     * @param from the id that the caller claims, or 0 if it claims none
+     * @param from the node ID that the caller claims, or 0 if it claims none
      */
     default Verdict admitCall(long from, Connection connection) {
         return Verdict.ACCEPTED;

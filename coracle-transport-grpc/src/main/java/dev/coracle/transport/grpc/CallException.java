@@ -1,22 +1,28 @@
 package dev.coracle.transport.grpc;
 
-/** A request got no answer. The text says why. If the cause is a {@link LinkageError}, all later ones will fail too. */
+/**
+ * Signals that a request received no response. The message gives the reason. If the cause is a {@link LinkageError},
+ * all later requests will fail too.
+ */
 public final class CallException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** Why there is no answer. */
+    /** The reason why a request received no response. */
     public enum Kind {
-        /** The node could not be reached, the connection broke, or it does not know what became of the request. */
+        /** The node was unreachable, the connection broke, or the node does not know the request's outcome. */
         UNREACHABLE,
-        /** The time was up. */
+        /** The request's timeout expired. */
         DEADLINE,
-        /** The node, or this transport, refused the request; the text has the reason. */
+        /** The remote node or the local transport refused the request. The message gives the reason. */
         REFUSED,
-        /** The node does not know the request at all: a node of raftify listens there, for example. */
+        /** The node does not implement this RPC method, for example because it is a raftify node. */
         UNKNOWN_METHOD,
-        /** The node, or this transport, has too many requests, waiting answers or clients; later it may take this one. */
+        /**
+         * The remote node or the local transport has too many requests, pending responses or clients. A later retry may
+         * succeed.
+         */
         OVERLOADED,
-        /** One side does not accept the other's certificate. */
+        /** One side does not trust the other side's TLS certificate. */
         UNTRUSTED
     }
 
@@ -25,9 +31,9 @@ public final class CallException extends Exception {
     private final boolean otherCluster;
 
     /**
-     * One that a network tells its caller.
+     * Creates an exception with the given kind and detail message.
      *
-     * @param mayHaveArrived whether the node may have got the request
+     * @param mayHaveArrived whether the node may have received the request
      */
     public CallException(Kind kind, boolean mayHaveArrived, String text) {
         this(kind, mayHaveArrived, false, text);
@@ -40,27 +46,27 @@ public final class CallException extends Exception {
         this.otherCluster = otherCluster;
     }
 
-    /** The refusal by a node that belongs to another cluster than the request names. */
+    /** Creates the exception for a request that was refused because the node belongs to a different cluster. */
     public static CallException otherCluster(String text) {
         return new CallException(Kind.REFUSED, false, true, text);
     }
 
-    /** Why there is no answer. */
+    /** Returns the reason why the request received no response. */
     public Kind kind() {
         return kind;
     }
 
     /**
-     * Tells whether the request was refused because another cluster listens at the address. The kind is then
-     * {@link Kind#REFUSED}, and the request was certainly not done.
+     * Returns true if the request was refused because a different cluster listens at the address. The kind is then
+     * {@link Kind#REFUSED}, and the request had no effect.
      */
     public boolean isOtherCluster() {
         return otherCluster;
     }
 
     /**
-     * Tells whether the node may have got the request, and done what it asks, all the same. If not, it certainly was
-     * not done; a refusal means that too.
+     * Returns true if the node may have received and executed the request despite the failure. If false, as after a
+     * refusal, the request had no effect.
      */
     public boolean mayHaveArrived() {
         return mayHaveArrived;

@@ -2,67 +2,81 @@ package dev.coracle.transport.grpc;
 
 import java.time.Duration;
 
-/** Answers the requests of other nodes and of clients. */
+/** Handles the requests that other nodes and clients send to this node. */
 @FunctionalInterface
 public interface CallHandler {
-    /** Takes the answer to one request, once; what comes later is ignored. Any thread may call; nothing blocks. */
+    /**
+     * Completes one request. Only the first outcome counts, and later ones are ignored. The methods may be called on
+     * any thread, and never block.
+     */
     interface Responder {
         /**
-         * Answers. The bytes must not be changed afterwards. Beyond {@link GrpcTransportConfig.Builder#maxAnswerBytes}
-         * the answer is dropped, and the caller gets an unknown outcome.
+         * Sends the response, whose bytes must not be modified afterward. If pending responses exceed
+         * {@link GrpcTransportConfig.Builder#maxAnswerBytes}, the response is dropped and the caller gets an unknown
+         * outcome.
          */
         void answer(byte[] response);
 
         /**
-         * Answers a request that has changed nothing. If too many answers wait, the transport may discard this one. It
-         * then hands the request to the handler again later, or refuses it as {@link CallException.Kind#OVERLOADED}. An answer
-         * beyond {@link GrpcTransportConfig.Builder#maxAnswerBytes} becomes a refusal.
+         * Sends the response to a read-only request. If too many responses are pending, the transport may discard this
+         * one, and then either passes the request to the handler again later or refuses it as
+         * {@link CallException.Kind#OVERLOADED}. A response larger than
+         * {@link GrpcTransportConfig.Builder#maxAnswerBytes} becomes a refusal.
          *
-         * @param patience how much longer the caller waits
+         * @param patience how much longer the caller will wait
          */
         default void answerOrRepeat(byte[] response, Duration patience) {
             answer(response);
         }
 
-        /** Says that the answer may take long, so that other requests of the same caller need not wait for it. */
+        /**
+         * Signals that the response may take a long time, so that the caller's other requests in the same batch do not
+         * wait for it.
+         */
         default void waits() {}
 
-        /** Refuses: nothing was done. The text is told to the caller, as {@link CallException.Kind#REFUSED}. */
+        /**
+         * Refuses the request, which must have had no effect. The caller receives the message as
+         * {@link CallException.Kind#REFUSED}.
+         */
         void refuse(String text);
 
-        /** Tells that it is not known whether it was done, which the caller sees as a broken connection. */
+        /** Reports that the request's outcome is unknown. The caller sees this as a broken connection. */
         void unknown(String text);
     }
 
     /**
-     * Answers one request, now or later. Runs on a thread of the transport, of which there are few: what takes long is
-     * to be handed on. An exception is told to the caller as one whose request may or may not have been done.
+     * Handles one request, and completes it through the responder immediately or later. This method runs on one of a
+     * few transport threads, so slow work must be handed to another thread. If it throws, the caller gets an unknown
+     * outcome.
      *
-     * @param fromOrZero the id that the caller claims and {@link Admission#admitCall} accepted, 0 if it claims none
+     * @param fromOrZero the caller's node ID as accepted by {@link Admission#admitCall}, or 0 if it claims none
      * @param kind the kind of request
-     * @param request the request; the handler owns it
+     * @param request the request's bytes, which the handler may keep
      */
     void handle(long fromOrZero, int kind, byte[] request, Responder responder);
 
     /**
-     * Tells whether requests of a kind are needed to join or to operate the cluster. Like the requests of members, they
-     * are served when clients have used up their share of the connections, requests and memory. None by default.
+     * Returns true if requests of the given kind are needed to join or operate the cluster. Like members' requests,
+     * they are served even when clients have exhausted their quota of connections, requests and memory. The default is
+     * false.
      */
     default boolean isEssential(int kind) {
         return false;
     }
 
     /**
-     * How many bytes of open requests the transport must allow at least. By default all transports of a process share
-     * an eighth of the heap.
+     * Returns the minimum total size of in-flight requests, in bytes, that the transport must allow. By default, all
+     * transports in a process share an eighth of the heap.
      */
     default long reservedRequestBytes() {
         return 0;
     }
 
     /**
-     * Tells whether {@link #handle} only passes requests of a kind on, and never waits. Those that come in bundles are then admitted
-     * and handled on the thread that reads the socket, which saves waking another one. None by default.
+     * Returns true if {@link #handle} never blocks for requests of the given kind. Batched requests of that kind are
+     * then admitted and handled on the thread that reads the socket, which saves a thread handoff. The default is
+     * false.
      */
     default boolean neverBlocks(int kind) {
         return false;

@@ -5,10 +5,10 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a call comes from.
+ * The network connection on which a call arrived.
  *
- * @param remote the other end, {@code null} if it is unknown
- * @param session its TLS session, with the peer's certificates if it had to show some; {@code null} without TLS
+ * @param remote the peer's address, or {@code null} if it is unknown
+ * @param session the TLS session, including the peer's certificates if they were required; {@code null} without TLS
  */
 public record Connection(
         @Nullable SocketAddress remote, @Nullable SSLSession session) {}

@@ -13,9 +13,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Single requests to nodes, also from programs that are no node themselves. Thread-safe. Futures complete on a thread
- * of the client, of which there are few. Callbacks that block on answers delay neither the deadlines of other requests nor
- * {@link #close}; callbacks of failures must not block.
+ * A client that sends request-response calls to nodes, and that can also be used in a process that is not a node. This
+ * class is thread-safe.
+ *
+ * <p>Futures complete on one of a few client threads. A callback may block after a successful response without delaying
+ * other requests' timeouts or {@link #close}, but must not block after a failure.
  */
 public final class GrpcClient implements AutoCloseable {
     /** How long {@link #close} waits for each of its steps. */
@@ -25,7 +27,7 @@ public final class GrpcClient implements AutoCloseable {
     private final long from;
     private final long clusterId;
 
-    /** Null unless this is the client of one of a host's groups. */
+    /** This client's share of the host's request quota, or null if it is not the client of a hosted group. */
     private final @Nullable RequestShare share;
 
     private final Runnable onClose;
@@ -39,31 +41,31 @@ public final class GrpcClient implements AutoCloseable {
     }
 
     /**
-     * A client that is no node.
+     * Opens a client for a process that is not a node.
      *
-     * @param clusterId the cluster that it wants, or 0 for whichever it meets
-     * @param credentials for TLS, or {@code InsecureChannelCredentials}
-     * @throws IllegalStateException if the application's gRPC libraries do not work together
+     * @param clusterId the ID of the cluster to call, or 0 to accept any cluster
+     * @param credentials the TLS credentials, or {@code InsecureChannelCredentials}
+     * @throws IllegalStateException if the application's gRPC libraries are incompatible with each other
      */
     public static GrpcClient open(long clusterId, ChannelCredentials credentials) {
         return open(clusterId, "", credentials);
     }
 
     /**
-     * A client that is no node, and says in each request what the cluster must run.
+     * Opens a client for a process that is not a node, whose requests state the expected cluster kind.
      *
-     * @param clusterId the cluster that it wants, or 0 for whichever it meets
-     * @param clusterKind what the nodes' {@link Admission#admitKind} gets
-     * @param credentials for TLS, or {@code InsecureChannelCredentials}
+     * @param clusterId the ID of the cluster to call, or 0 to accept any cluster
+     * @param clusterKind the cluster kind to send, which the nodes check in {@link Admission#admitKind}
+     * @param credentials the TLS credentials, or {@code InsecureChannelCredentials}
      */
     public static GrpcClient open(long clusterId, String clusterKind, ChannelCredentials credentials) {
         return open(clusterId, clusterKind, credentials, GrpcTransportConfig.DEFAULT_MAX_CALLS);
     }
 
     /**
-     * The same with another limit on the requests that wait for answers.
+     * Opens a client like {@link #open(long, String, ChannelCredentials)}, with a custom limit on in-flight requests.
      *
-     * @param maxCalls more than 0
+     * @param maxCalls the maximum number of in-flight requests, greater than 0
      */
     public static GrpcClient open(long clusterId, String clusterKind, ChannelCredentials credentials, int maxCalls) {
         if (maxCalls <= 0) {
@@ -95,32 +97,34 @@ public final class GrpcClient implements AutoCloseable {
     }
 
     /**
-     * Sends one request of the framework.
+     * Sends a request to the {@link CallHandler} of the node at the given address.
      *
      * @param address the node's {@code host:port}
      * @param kind the kind of request, not negative
-     * @param request the request, not to be changed afterwards
-     * @param timeout after which the future fails in any case
-     * @return the answer, or a {@link CallException}; cancelling it breaks off the request
-     * @throws IllegalArgumentException if the address is none, or the kind is negative
+     * @param request the request's bytes, which must not be modified afterward
+     * @param timeout the time after which the future fails
+     * @return a future that completes with the response, or fails with a {@link CallException}; canceling it aborts the
+     *     request
+     * @throws IllegalArgumentException if the address is invalid, or the kind is negative
      */
     public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
         return call(clusterId, address, kind, request, timeout);
     }
 
     /**
-     * Like {@link #call(String, int, byte[], Duration)}, for the given cluster. A node of another cluster refuses the
-     * request: see {@link CallException#isOtherCluster}.
+     * Sends a request like {@link #call(String, int, byte[], Duration)}, but to the given cluster. A node of a
+     * different cluster refuses the request; see {@link CallException#isOtherCluster}.
      *
-     * @param clusterId the cluster for which the request is meant, or 0 for any
+     * @param clusterId the ID of the cluster for which the request is meant, or 0 for any cluster
      */
     public CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration timeout) {
         return send(clusterId, address, kind, request, timeout, false);
     }
 
     /**
-     * Like {@link #call(long, String, int, byte[], Duration)}, for a request that is usually answered quickly and often comes
-     * with many others. While two bundles of such requests have no reply, it waits for up to 20 ms and then travels in the next.
+     * Sends a request like {@link #call(long, String, int, byte[], Duration)}, but may batch it with others. Use this
+     * for frequent requests that usually complete quickly. While two batches (bundles) are awaiting a response, the
+     * request waits for up to 20 ms and is sent in the next batch.
      */
     public CompletableFuture<byte[]> callInBundle(
             long clusterId, String address, int kind, byte[] request, Duration timeout) {
@@ -128,8 +132,8 @@ public final class GrpcClient implements AutoCloseable {
     }
 
     /**
-     * Lets the futures of {@link #callInBundle} complete on the thread that reads the socket, which saves waking another one. Their
-     * callbacks must then never block. It holds for all clients of the same transport.
+     * Makes the futures of {@link #callInBundle} complete on the thread that reads the socket, which saves a thread
+     * handoff. Their callbacks must then never block. The setting applies to all clients of the same transport.
      */
     public void completeBundlesInline() {
         calls.completeBundlesInline();
@@ -144,7 +148,7 @@ public final class GrpcClient implements AutoCloseable {
     }
 
     /**
-     * Calls a node's {@code raft_service.RaftService}.
+     * Returns a client for the node's {@code raft_service.RaftService}, the gRPC service of raftify.
      *
      * @param address the node's {@code host:port}
      */
@@ -152,7 +156,7 @@ public final class GrpcClient implements AutoCloseable {
         return new RaftServiceClient(calls, address);
     }
 
-    /** Breaks off what is under way and ends the threads. Closing again does nothing. */
+    /** Aborts all in-flight requests and stops this client's threads. Later calls have no effect. */
     @Override
     public void close() {
         CallerThreads.run(onClose);

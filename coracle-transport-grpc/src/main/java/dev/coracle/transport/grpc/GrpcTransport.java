@@ -52,29 +52,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The network of one node over gRPC: messages and snapshots to and from its peers, the framework's own requests, and
- * raftify's service, all on one port.
+ * A node's gRPC transport. On a single port, it carries Raft messages and snapshots between peers, request-response
+ * calls, and raftify's service. Calls are served as soon as the port is bound, and peers' streams are accepted once the
+ * node has started.
  *
- * <p>To each peer there is one long stream, which opens with a {@link Handshake}: nodes of another cluster, group or
- * version, or with another id than expected, are refused with a text that says what differs. All messages of a wake-up
- * leave as one frame. A peer that takes a plain connection of frames gets its messages there, without gRPC. Snapshots travel
- * on connections of their own and are stored durably before their message is handed in. In the dialect of raft-rs the
- * peers are called as raftify calls them instead.
+ * <p>Each peer is reached through one long-lived stream, which begins with a {@link Handshake}. A node with a different
+ * cluster, group, protocol version or ID than expected is refused, with a message that names the difference. All
+ * messages of one flush are sent as one frame, over a plain connection without gRPC if the peer supports that.
+ * Snapshots use separate connections, and are stored durably before their message is delivered. With the raft-rs
+ * dialect, peers are instead called through raftify's service.
  *
- * <p>Every queue has a limit. Towards a slow peer messages are dropped beyond it, and reported once as unreachable;
- * from a fast one no more is read than the node takes. It may be used as soon as it is bound: requests are answered
- * then, and streams of peers are let in once the node was started.
+ * <p>All queues are bounded. When the queue for a slow peer is full, messages are dropped and the peer is reported as
+ * unreachable once. Reading from a fast peer pauses while the node cannot accept more.
  *
- * <p>The transport of a {@linkplain GrpcTransportConfig.Builder#host host} is that of its root group, and carries the groups that
- * are {@linkplain #attach attached} over the same connections. There only {@link #flushAll} sends messages.
+ * <p>On a {@linkplain GrpcTransportConfig.Builder#host host}, this is the root group's transport, and it also carries
+ * all {@linkplain #attach attached} groups over the same connections. Messages are then sent only by {@link #flushAll}.
  */
 public final class GrpcTransport implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
-    /** How long each of the five steps of closing may take; they end at once unless something hangs. */
+    /** The timeout for each of the five steps of closing. The steps finish immediately unless something hangs. */
     private static final long CLOSE_MILLIS = 400;
 
-    /** One for each transfer at the default limit: one that verifies a large snapshot must not silence the others. */
+    /**
+     * The number of snapshot threads: one per transfer at the default limit, so that verifying a large snapshot does
+     * not stall the other transfers.
+     */
     private static final int SNAPSHOT_THREADS = 4;
 
     private static final String NO_LONGER_LEADS = "this node no longer leads";
@@ -98,7 +101,7 @@ public final class GrpcTransport implements Transport {
 
     private final OutgoingSnapshots outgoing;
 
-    /** Links with messages since the last flush. */
+    /** The peer links that have queued messages since the last flush. */
     private final Queue<PeerLink> dirty = new ConcurrentLinkedQueue<>();
 
     private boolean closed;
@@ -147,20 +150,20 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Opens the port.
+     * Creates a transport, and binds it to the configured listen address.
      *
      * @throws IOException if the address cannot be bound
-     * @throws IllegalStateException if the application's gRPC libraries do not work together
+     * @throws IllegalStateException if the application's gRPC libraries are incompatible with each other
      */
     public static GrpcTransport bind(GrpcTransportConfig config) throws IOException {
         return CallerThreads.open(() -> new GrpcTransport(config.settings));
     }
 
     /**
-     * Sets what this node says from now on of where it listens, {@code host:port}, to those to whom it opens a stream:
-     * they may not know yet, and could not answer. By default it says nothing. Any thread may call.
+     * Sets the {@code host:port} address that this node advertises when it opens a stream, so that a peer that does not
+     * know it yet can respond. By default, no address is advertised. May be called from any thread.
      *
-     * @throws IllegalArgumentException if it is no address
+     * @throws IllegalArgumentException if the address is invalid
      */
     public void advertise(String address) {
         HostPort.parse(address, "address");
@@ -168,42 +171,54 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Sets what this node tells those whom it calls of the starts with its data directory: random ids, the one at hand last.
-     * By default it says nothing. Any thread may call.
+     * Sets the start history that this node sends to its peers, so that they can detect a copied data directory. By
+     * default, none is sent. May be called from any thread.
+     *
+     * @param starts a random ID for each start with this data directory, with the current start last
      */
     public void tellStarts(List<Long> starts) {
         identity.tellStarts(List.copyOf(starts));
     }
 
-    /** Where it listens, {@code host:port}, with the port that the system chose if it was asked to. */
+    /** Returns the {@code host:port} address on which this transport listens, with the port that was actually bound. */
     public String boundAddress() {
         return new HostPort(config.listenAddress.host(), server.port()).toString();
     }
 
-    /** The most bytes of data and context that an entry may have; longer ones must be refused when proposed. */
+    /**
+     * Returns the maximum combined size of a log entry's data and context that this transport can carry. Larger entries
+     * must be rejected when they are proposed.
+     */
     public int maxEntryBytes() {
         return config.maxFrameBytes - 2 * Batch.OVERHEAD_BYTES;
     }
 
-    /** Single requests to nodes, over this node's connections, in its name. Closing it does nothing. */
+    /**
+     * Returns a client that sends requests over this node's connections and with this node's ID. Closing that client
+     * has no effect.
+     */
     public GrpcClient client() {
         return client;
     }
 
-    /** {@link GrpcClient#call} of {@link #client}. */
+    /**
+     * Sends a request to the node at the given address. This is shorthand for {@link GrpcClient#call} on
+     * {@link #client}.
+     */
     public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
         return client.call(address, kind, request, timeout);
     }
 
     /**
-     * Adds a group to the transport of a host. Any thread may call.
+     * Adds a group to a host's transport, and returns the group's own view of the transport. May be called from any
+     * thread.
      *
-     * @param group the group's id, which is the same on all hosts
-     * @param memberId the id of its member here, whose lower half is this host's id
-     * @param clusterId the group's own cluster id, by which requests select {@code callHandler}
-     * @param snapshots where its snapshots are read and stored, as those of group 0
-     * @throws IllegalArgumentException if the group or the cluster id is in use, or the member belongs to another host
-     * @throws UnsupportedOperationException if this node is no host
+     * @param group the group's ID, which is the same on all hosts
+     * @param memberId the ID of the group's local member, whose lower half is this host's ID
+     * @param clusterId the group's own cluster ID, by which incoming requests are routed to {@code callHandler}
+     * @param snapshots the store for the group's snapshots, which is accessed with group ID 0
+     * @throws IllegalArgumentException if the group ID or cluster ID is in use, or the member belongs to another host
+     * @throws UnsupportedOperationException if this node is not a host
      */
     public Group attach(long group, long memberId, long clusterId, SnapshotStore snapshots, CallHandler callHandler) {
         if (!config.host) {
@@ -249,7 +264,10 @@ public final class GrpcTransport implements Transport {
         }
     }
 
-    /** An interrupted addition may leave a queue inconsistent, or never flushed. On a host, all groups depend on that queue. */
+    /**
+     * Reports an out-of-memory error during a send as a failure of the whole host. The error may have left a queue
+     * inconsistent or unflushed, and all groups share that queue.
+     */
     private OutOfMemoryError failHost(OutOfMemoryError cause) {
         if (config.host) {
             config.listener.failed(cause);
@@ -271,7 +289,10 @@ public final class GrpcTransport implements Transport {
         outgoing.cancel(root, NO_LONGER_LEADS);
     }
 
-    /** Notes travel on our own stream; in the dialect of raft-rs, whose protocol is raftify's, they are dropped. */
+    /**
+     * Queues application data that accompanies a heartbeat. With the raft-rs dialect, the data is dropped, because
+     * raftify's protocol cannot carry it.
+     */
     @Override
     public void sendNote(long group, long peer, byte[] note) {
         sendNote(root, peer, note);
@@ -289,7 +310,10 @@ public final class GrpcTransport implements Transport {
         }
     }
 
-    /** Does nothing on a host, whose groups share {@link #flushAll}. */
+    /**
+     * Sends the queued messages. On a host, this does nothing, because all groups are flushed together by
+     * {@link #flushAll}.
+     */
     @Override
     public void flush() {
         if (!config.host) {
@@ -297,7 +321,9 @@ public final class GrpcTransport implements Transport {
         }
     }
 
-    /** Sends what all groups have queued, as one frame for each peer. On a host, any thread may call. */
+    /**
+     * Sends the queued messages of all groups, as one frame per peer. On a host, this may be called from any thread.
+     */
     public void flushAll() {
         for (PeerLink link = dirty.poll(); link != null; link = dirty.poll()) {
             link.flush();
@@ -305,7 +331,7 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Tells where a node is to be found, replacing what was known of it. A stream to it is opened at once.
+     * Sets a peer's address, replacing any earlier one, and immediately opens a stream to the peer.
      *
      * @throws IllegalArgumentException if the address is not {@code host:port}
      */
@@ -341,9 +367,9 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Ends everything: streams are closed in an orderly way, requests that are under way break off, the threads end.
-     * Takes two seconds at most, whatever hangs. Nothing is handed in afterwards. Closing again does
-     * nothing. Not to be called on a thread of the transport.
+     * Shuts this transport down: closes streams gracefully, aborts in-flight requests, and stops all threads. This
+     * takes at most two seconds, even if something hangs, and no messages are delivered afterward. Later calls have no
+     * effect. This method must not be called on one of the transport's threads.
      */
     @Override
     public void close() {
@@ -372,7 +398,8 @@ public final class GrpcTransport implements Transport {
         calls.closeStreams();
         dialer.close(CLOSE_MILLIS);
         server.dropSnapshots();
-        // What still runs there may answer a call: the threads that would carry the answer end last.
+        // Stop the network threads last, because snapshot tasks that are still running may need them to send a
+        // response.
         snapshotExecutor.shutdown();
         Waiting.upTo(CLOSE_MILLIS, snapshotExecutor::awaitTermination);
         threads.close(CLOSE_MILLIS);
@@ -380,9 +407,9 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * The transport of an attached group, whose node addresses it as group 0. A message goes to the host whose id is the lower
-     * half of its receiver's id, so peers are set and removed only in the host's transport. Messages that the node does not
-     * take at once are dropped.
+     * The transport of one group that is attached to a host's transport. The group's node uses group ID 0 with it.
+     * Messages are routed to the host whose ID is the lower half of the receiver's member ID, so peers are set and
+     * removed only on the host's transport. Incoming messages that the node cannot accept immediately are dropped.
      */
     public final class Group implements Transport {
         private final LocalGroup local;
@@ -393,7 +420,10 @@ public final class GrpcTransport implements Transport {
             groupClient = clientOf(local);
         }
 
-        /** Single requests over the host's connections, in this member's name and by default for its group. */
+        /**
+         * Returns a client that sends requests over the host's connections, with this member's ID and by default to its
+         * own group.
+         */
         public GrpcClient client() {
             return groupClient;
         }
@@ -418,7 +448,7 @@ public final class GrpcTransport implements Transport {
             outgoing.cancel(local, NO_LONGER_LEADS);
         }
 
-        /** Does nothing: see {@link GrpcTransport#flushAll}. */
+        /** Does nothing, because {@link GrpcTransport#flushAll} sends the messages of all groups together. */
         @Override
         public void flush() {}
 
@@ -429,8 +459,8 @@ public final class GrpcTransport implements Transport {
         public void removePeer(long id) {}
 
         /**
-         * Ends the group's messages and snapshots, and waits while a snapshot is being written to its store. Its requests are
-         * answered until {@link #detach}.
+         * Stops the group's messages and snapshot transfers, and waits for any snapshot that is being written to its
+         * store. The group's requests are still served until {@link #detach} is called.
          */
         @Override
         public void close() {
@@ -442,7 +472,7 @@ public final class GrpcTransport implements Transport {
             });
         }
 
-        /** Closes this transport, and refuses the group's further requests. The group may then be attached again. */
+        /** Closes this group's transport and stops serving its requests. The group may then be attached again. */
         public void detach() {
             close();
             groups.detach(local);

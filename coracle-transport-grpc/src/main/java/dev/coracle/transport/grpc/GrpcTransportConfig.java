@@ -14,12 +14,14 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import java.time.Duration;
 
-/** How a {@link GrpcTransport} behaves. Built by {@link #builder}, which checks every value; immutable. */
+/**
+ * The immutable configuration of a {@link GrpcTransport}. Create it with {@link #builder}, which validates all values.
+ */
 public final class GrpcTransportConfig implements Cloneable {
-    /** The default of {@link Builder#maxFrameBytes}: 16 MiB. */
+    /** The default value of {@link Builder#maxFrameBytes}, which is 16 MiB. */
     public static final int DEFAULT_MAX_FRAME_BYTES = TransportSettings.DEFAULT_MAX_FRAME_BYTES;
 
-    /** The default of {@link Builder#snapshotBytesPerSecond}: 100 MiB. */
+    /** The default value of {@link Builder#snapshotBytesPerSecond}, which is 100 MiB. */
     public static final long DEFAULT_SNAPSHOT_BYTES_PER_SECOND = GrpcSettings.DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
 
     /** The default of {@link Builder#maxOutgoingSnapshots} and of {@link Builder#maxIncomingSnapshots}. */
@@ -37,167 +39,189 @@ public final class GrpcTransportConfig implements Cloneable {
         this.settings = settings;
     }
 
-    /** A builder with the defaults. Id, cluster id, listen address, snapshot store and random source have none. */
+    /**
+     * Returns a builder with the default values. The node ID, cluster ID, listen address, snapshot store and random
+     * source are required.
+     */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** Collects the values. */
+    /** A builder for a {@link GrpcTransportConfig}. */
     public static final class Builder {
         private final GrpcSettings settings = new GrpcSettings();
         private String listenAddress = "";
 
         private Builder() {}
 
-        /** This node's id; not 0. */
+        /** Sets this node's ID, which must not be 0. */
         public Builder id(long value) {
             settings.id = value;
             return this;
         }
 
-        /** The one group that is carried; 0 by default. */
+        /** Sets the ID of the Raft group whose messages the transport carries. The default is 0. */
         public Builder group(long value) {
             settings.group = value;
             return this;
         }
 
         /**
-         * Whether this node is a host, to whose transport further groups can be {@linkplain GrpcTransport#attach attached};
-         * false by default. A host's id is below 2^32, its group is 0 and its dialect is native. All limits are shared
-         * between its groups.
+         * Sets whether this node is a multi-group host, to whose transport further groups can be
+         * {@linkplain GrpcTransport#attach attached}. The default is false. A host must have an ID below 2^32, group ID
+         * 0 and the native dialect. Its groups share all limits.
          */
         public Builder host(boolean value) {
             settings.host = value;
             return this;
         }
 
-        /** The cluster; not 0. */
+        /** Sets the cluster's ID, which must not be 0. */
         public Builder clusterId(long value) {
             settings.clusterId = value;
             return this;
         }
 
-        /** The identity of this node's data directory. */
+        /** Sets this node's incarnation, the unique ID of its data directory. */
         public Builder incarnation(long value) {
             settings.incarnation = value;
             return this;
         }
 
-        /** Where to listen, {@code host:port}; port 0 leaves the choice to the system. */
+        /** Sets the {@code host:port} address to listen on. Port 0 selects a free port. */
         public Builder listenAddress(String value) {
             listenAddress = value;
             return this;
         }
 
         /**
-         * The cluster's dialect; native by default. {@link Dialect#RAFT_RS} makes messages travel as raftify's, one
-         * call each, snapshots with their data within the message.
+         * Sets the cluster's wire protocol (dialect). The default is the native dialect. With {@link Dialect#RAFT_RS},
+         * each message is sent as one call to raftify's service, and a snapshot's data is embedded in its message.
          */
         public Builder dialect(Dialect value) {
             settings.dialect = value;
             return this;
         }
 
-        /** Where snapshots are read and stored. */
+        /** Sets the store from which outgoing snapshots are read, and to which incoming snapshots are written. */
         public Builder snapshots(SnapshotStore value) {
             settings.snapshots = value;
             return this;
         }
 
-        /** Chance, for the waits between attempts. Called by one thread at a time. */
+        /** Sets the source of random jitter for retry backoff. It is called by one thread at a time. */
         public Builder random(RandomSource value) {
             settings.random = value;
             return this;
         }
 
-        /** TLS for those who call; without, by default. */
+        /** Sets the TLS credentials for incoming connections. By default, they are not encrypted. */
         public Builder serverCredentials(ServerCredentials value) {
             settings.serverCredentials = value;
             return this;
         }
 
-        /** TLS for those who are called; without, by default. */
+        /** Sets the TLS credentials for outgoing connections. By default, they are not encrypted. */
         public Builder channelCredentials(ChannelCredentials value) {
             settings.channelCredentials = value;
             return this;
         }
 
-        /** Who may talk to this node; everybody whose handshake fits, by default. */
+        /**
+         * Sets the policy that decides which peers and clients are accepted. By default, every peer with a valid
+         * handshake is accepted.
+         */
         public Builder admission(Admission value) {
             settings.admission = value;
             return this;
         }
 
-        /** Who hears of refusals; nobody by default. */
+        /** Sets the listener for connection events and refusals. By default there is none. */
         public Builder listener(TransportListener value) {
             settings.listener = value;
             return this;
         }
 
-        /** What answers the framework's requests; by default all are refused. */
+        /** Sets the handler for incoming requests. By default, all requests are refused. */
         public Builder callHandler(CallHandler value) {
             settings.callHandler = value;
             return this;
         }
 
-        /** What answers raftify's requests; without one, only its messages are served, and those in its dialect. */
+        /**
+         * Sets the handler for the requests of raftify's service. Without a handler, only that service's Raft messages
+         * are accepted, and only with the raft-rs dialect.
+         */
         public Builder raftServiceHandler(RaftServiceHandler value) {
             settings.raftServiceHandler = value;
             return this;
         }
 
         /**
-         * The longest frame that is sent or taken, in bytes; 16 MiB by default, at least 4 KiB, the same on all nodes.
-         * A message of one entry must fit: see {@link GrpcTransport#maxEntryBytes}.
+         * Sets the maximum size of a sent or received frame, in bytes. Must be at least 4 KiB and the same on all
+         * nodes. The default is 16 MiB. The value also limits the size of a log entry; see
+         * {@link GrpcTransport#maxEntryBytes}.
          */
         public Builder maxFrameBytes(int value) {
             settings.maxFrameBytes(value);
             return this;
         }
 
-        /** The most messages in a frame, sent or taken; 65,536 by default, more than 0, the same on all nodes. */
+        /**
+         * Sets the maximum number of messages in a sent or received frame. Must be positive and the same on all nodes.
+         * The default is 65,536.
+         */
         public Builder maxFrameMessages(int value) {
             settings.maxFrameMessages = positive(value, "maxFrameMessages");
             return this;
         }
 
-        /** The most bytes of messages that wait for one peer; 32 MiB by default, more than 0. */
+        /**
+         * Sets the maximum total size of the messages queued for one peer, in bytes. Must be positive. The default is
+         * 32 MiB.
+         */
         public Builder maxQueueBytes(long value) {
             settings.maxQueueBytes(value);
             return this;
         }
 
-        /** The most messages that wait for one peer; 65,536 by default, more than 0. */
+        /** Sets the maximum number of messages queued for one peer. Must be positive. The default is 65,536. */
         public Builder maxQueueMessages(int value) {
             settings.maxQueueMessages(value);
             return this;
         }
 
-        /** The pieces in which a snapshot travels, in bytes; 256 KiB by default, more than 0. */
+        /**
+         * Sets the size of the chunks in which a snapshot is sent, in bytes. Must be positive. The default is 256 KiB.
+         */
         public Builder chunkBytes(int value) {
             settings.chunkBytes(value);
             return this;
         }
 
         /**
-         * How many snapshots may arrive at once, those included that wait for their sender to go on; 4 by default, more
-         * than 0. A sender beyond it tries again until {@link #snapshotResumeTimeout}.
+         * Sets the maximum number of concurrent incoming snapshot transfers, including interrupted ones that are
+         * waiting to resume. Must be positive. The default is 4. A rejected sender retries until
+         * {@link #snapshotResumeTimeout}.
          */
         public Builder maxIncomingSnapshots(int value) {
             settings.maxIncomingSnapshots(value);
             return this;
         }
 
-        /** How many snapshots may leave at once; 4 by default, more than 0. Further ones wait for their turn. */
+        /**
+         * Sets the maximum number of concurrent outgoing snapshot transfers. Further transfers are queued. Must be
+         * positive. The default is 4.
+         */
         public Builder maxOutgoingSnapshots(int value) {
             settings.maxOutgoingSnapshots = positive(value, "maxOutgoingSnapshots");
             return this;
         }
 
         /**
-         * How many bytes of snapshots may leave in a second, and how many may arrive, all together each. 0 for no limit,
-         * else at least {@link #chunkBytes} and at most 1 TiB; 100 MiB by default, which leaves messages their room on a
-         * line of a gigabit.
+         * Sets the total bandwidth limit for snapshots in bytes per second, which applies separately to sending and to
+         * receiving. Must be between {@link #chunkBytes} and 1 TiB, or 0 for no limit. The default is 100 MiB, which
+         * leaves bandwidth for other messages on a gigabit link.
          */
         public Builder snapshotBytesPerSecond(long value) {
             require(
@@ -224,24 +248,29 @@ public final class GrpcTransportConfig implements Cloneable {
         }
 
         /**
-         * How many requests may wait for answers, arriving and leaving ones each; 10,000 by default, more than 0. A
-         * quarter more may arrive if they are from members or {@linkplain CallHandler#isEssential essential}.
+         * Sets the maximum number of in-flight requests, which applies separately to incoming and outgoing requests.
+         * Must be positive. The default is 10,000. Incoming requests from members and
+         * {@linkplain CallHandler#isEssential essential} requests may exceed the limit by a quarter.
          */
         public Builder maxCalls(int value) {
             settings.maxCalls = positive(value, "maxCalls");
             return this;
         }
 
-        /** How many addresses keep a connection open; 256 by default, more than 0. */
+        /**
+         * Sets the maximum number of addresses to which an outgoing connection is kept open. Must be positive. The
+         * default is 256.
+         */
         public Builder maxConnections(int value) {
             settings.maxConnections = positive(value, "maxConnections");
             return this;
         }
 
         /**
-         * How many connections the port keeps; at least 48, by default one for each 128 KiB of heap. It keeps fewer if
-         * the ports of the process would otherwise take more than about half of its free file descriptors. Clients get
-         * two thirds; the requests of further ones are refused as {@link CallException.Kind#OVERLOADED}.
+         * Sets the maximum number of incoming connections. Must be at least 48. The default is one per 128 KiB of heap.
+         * The limit is lowered if the process's ports would otherwise use more than about half of its free file
+         * descriptors. Clients may use two thirds of the limit; requests from further clients are refused as
+         * {@link CallException.Kind#OVERLOADED}.
          */
         public Builder maxIncomingConnections(int value) {
             require(
@@ -254,9 +283,10 @@ public final class GrpcTransportConfig implements Cloneable {
         }
 
         /**
-         * How many bytes of answers above 16 KiB may wait for the sockets of clients; more than 0. Smaller answers have a
-         * further quarter of it, and members have the same amounts for themselves. By default all transports of the
-         * process share an eighth of the heap.
+         * Sets the maximum total size of the responses larger than 16 KiB that may be waiting to be written to clients,
+         * in bytes. Must be positive. Smaller responses get an additional quarter of this amount, and responses to
+         * members have separate limits of the same sizes. By default, all transports in a process share an eighth of
+         * the heap.
          */
         public Builder maxAnswerBytes(long value) {
             require(value > 0, "maxAnswerBytes", value, "must be more than 0");
@@ -264,15 +294,16 @@ public final class GrpcTransportConfig implements Cloneable {
             return this;
         }
 
-        /** How many threads serve the connections; 2 by default, more than 0. */
+        /** Sets the number of network I/O threads. Must be positive. The default is 2. */
         public Builder ioThreads(int value) {
             settings.ioThreads = positive(value, "ioThreads");
             return this;
         }
 
         /**
-         * How many further threads serve the accepted gRPC connections, so that a flood of gRPC calls does not hold up the messages
-         * and requests that travel in frames. With 0, the default, the {@linkplain #ioThreads other threads} serve these too.
+         * Sets the number of additional threads for incoming gRPC connections, so that a flood of gRPC calls does not
+         * delay the messages and requests on plain framed connections. The default is 0, in which case the
+         * {@linkplain #ioThreads I/O threads} serve both.
          */
         public Builder grpcThreads(int value) {
             require(value >= 0, "grpcThreads", value, "must not be negative");
@@ -280,30 +311,36 @@ public final class GrpcTransportConfig implements Cloneable {
             return this;
         }
 
-        /** How long a stream may stay without its first frame; 10 s by default. */
+        /**
+         * Sets how long a new stream may take to send its first frame before it is closed. The default is 10 seconds.
+         */
         public Builder handshakeTimeout(Duration value) {
             settings.handshakeTimeout(value);
             return this;
         }
 
         /**
-         * How long a peer may be silent before its connection is given up, and before one is given up that does not
-         * come about; 4 s by default, the same on all nodes: a receiver gives four signs of life in that time.
+         * Sets how long a peer may be unresponsive before its connection is closed, which is also the timeout for
+         * connecting. A receiver sends four keepalives within this time, so the value must be the same on all nodes.
+         * The default is 4 seconds.
          */
         public Builder silenceTimeout(Duration value) {
             settings.silenceTimeout = positive(value, "silenceTimeout");
             return this;
         }
 
-        /** How long a snapshot may make no progress before its connection is given up; 30 s by default. */
+        /**
+         * Sets how long a snapshot transfer may make no progress before its connection is closed. The default is 30
+         * seconds.
+         */
         public Builder snapshotStallTimeout(Duration value) {
             settings.snapshotStallTimeout(value);
             return this;
         }
 
         /**
-         * How long a snapshot whose connection broke may wait to go on: its sender tries for that long, its receiver
-         * keeps for that long what it has. 1 min by default.
+         * Sets how long an interrupted snapshot transfer can be resumed. During this time, the sender keeps retrying
+         * and the receiver keeps the partial data. The default is 1 minute.
          */
         public Builder snapshotResumeTimeout(Duration value) {
             settings.snapshotResumeTimeout = positive(value, "snapshotResumeTimeout");
@@ -311,9 +348,10 @@ public final class GrpcTransportConfig implements Cloneable {
         }
 
         /**
-         * Checks the values.
+         * Validates the values and builds the configuration.
          *
-         * @throws IllegalArgumentException naming the field, its value and the rule
+         * @throws IllegalArgumentException if a value is invalid; the message names the setting, its value and the
+         *     constraint
          */
         public GrpcTransportConfig build() {
             GrpcSettings built = (GrpcSettings) settings.copy();

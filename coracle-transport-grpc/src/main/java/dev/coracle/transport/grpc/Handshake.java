@@ -3,18 +3,20 @@ package dev.coracle.transport.grpc;
 import java.util.List;
 
 /**
- * What the opener of a stream says first: who it is and whom it wants.
+ * The first frame on a stream between two nodes, in which the sender identifies itself and the node that it expects to
+ * reach.
  *
- * @param version the protocol's version, {@link #VERSION} here
- * @param clusterId the cluster
- * @param group the group within it, or -1 if the opener is a host, whose stream carries all its groups
- * @param node the opener's id
- * @param incarnation the identity of the opener's data directory
- * @param receiver the id of the node that it wants
- * @param address where the opener listens, {@code host:port}; empty if it does not say
- * @param starts ids of the last starts with the opener's data directory, the one at hand last; empty if it does not say
- * @param clusterName the name of the opener's cluster; empty if it does not say
- * @param clusterKind what the opener's cluster runs; empty if it does not say
+ * @param version the sender's protocol version; see {@link #VERSION}
+ * @param clusterId the ID of the sender's cluster
+ * @param group the group's ID, or -1 if the sender is a host, whose stream carries all its groups
+ * @param node the sender's node ID
+ * @param incarnation the unique ID of the sender's data directory
+ * @param receiver the ID of the node that the sender expects to reach
+ * @param address the sender's advertised {@code host:port} address; empty if it was not sent
+ * @param starts the IDs of the most recent starts with the sender's data directory, with the current start last; empty
+ *     if they were not sent
+ * @param clusterName the name of the sender's cluster; empty if it was not sent
+ * @param clusterKind the kind of the sender's cluster; empty if it was not sent
  */
 public record Handshake(
         int version,
@@ -27,7 +29,7 @@ public record Handshake(
         List<Long> starts,
         String clusterName,
         String clusterKind) {
-    /** One without the kind of the cluster. */
+    /** Creates a handshake without a cluster kind. */
     public Handshake(
             int version,
             long clusterId,
@@ -41,7 +43,7 @@ public record Handshake(
         this(version, clusterId, group, node, incarnation, receiver, address, starts, clusterName, "");
     }
 
-    /** One without the name of the cluster. */
+    /** Creates a handshake without a cluster name or kind. */
     public Handshake(
             int version,
             long clusterId,
@@ -54,12 +56,12 @@ public record Handshake(
         this(version, clusterId, group, node, incarnation, receiver, address, starts, "");
     }
 
-    /** One that says nothing of starts. */
+    /** Creates a handshake without a start history, cluster name or cluster kind. */
     public Handshake(
             int version, long clusterId, long group, long node, long incarnation, long receiver, String address) {
         this(version, clusterId, group, node, incarnation, receiver, address, List.of());
     }
 
-    /** The version of our protocol. */
+    /** The version of the native transport protocol that this release uses. */
     public static final int VERSION = 1;
 }

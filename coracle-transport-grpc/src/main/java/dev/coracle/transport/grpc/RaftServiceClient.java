@@ -19,8 +19,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Calls one node's {@code raft_service.RaftService}, raftify's or ours. Got from {@link GrpcClient#raftService}.
- * Thread-safe. Futures fail with a {@link CallException}, in any case when the timeout is over.
+ * A client for one node's {@code raft_service.RaftService}, the gRPC service of raftify, which Coracle nodes also
+ * implement. Obtain it from {@link GrpcClient#raftService}. Futures fail with a {@link CallException}, at the latest
+ * when their timeout expires. This class is thread-safe.
  */
 public final class RaftServiceClient {
     private final CallClient client;
@@ -31,27 +32,28 @@ public final class RaftServiceClient {
         this.address = address;
     }
 
-    /** Asks for an id, to join with. */
+    /** Requests a node ID with which to join the cluster, and returns a future for the response. */
     public CompletableFuture<RequestIdResponse> requestId(RequestIdArgs args, Duration timeout) {
         return call(RaftServiceMethods.REQUEST_ID, args, timeout);
     }
 
     /**
-     * Changes the members. Look at the response's error first: raftify's result type says success whatever happened.
+     * Requests a membership change, and returns a future for the response. Check the response's error field first,
+     * because raftify's result type always indicates success.
      */
     public CompletableFuture<ChangeConfigResponse> changeConfig(ChangeConfigArgs args, Duration timeout) {
         return call(RaftServiceMethods.CHANGE_CONFIG, args, timeout);
     }
 
-    /** Proposes an entry. */
+    /** Proposes a log entry, and returns a future for the response. */
     public CompletableFuture<ProposeResponse> propose(ProposeArgs args, Duration timeout) {
         return call(RaftServiceMethods.PROPOSE, args, timeout);
     }
 
     /**
-     * Hands in a message, in raft-rs's dialect.
+     * Delivers a Raft message to the node, encoded in the raft-rs dialect.
      *
-     * @throws IllegalArgumentException if the dialect cannot say it
+     * @throws IllegalArgumentException if the message cannot be represented in that dialect
      */
     public CompletableFuture<Empty> sendMessage(Message message, Duration timeout) {
         return client.unary(
@@ -62,27 +64,27 @@ public final class RaftServiceClient {
                 Empty.CODEC::decode);
     }
 
-    /** The members, as JSON. */
+    /** Requests the node's list of members, and returns a future for a response that contains it as JSON. */
     public CompletableFuture<GetPeersResponse> getPeers(Duration timeout) {
         return call(RaftServiceMethods.GET_PEERS, new Empty(), timeout);
     }
 
-    /** Replaces what the node knows of the members. */
+    /** Replaces the node's list of members and their addresses. */
     public CompletableFuture<Empty> setPeers(Peers peers, Duration timeout) {
         return call(RaftServiceMethods.SET_PEERS, peers, timeout);
     }
 
-    /** Leaves a joint configuration. */
+    /** Asks the node to leave a joint configuration, which completes a membership change. */
     public CompletableFuture<Empty> leaveJoint(Duration timeout) {
         return call(RaftServiceMethods.LEAVE_JOINT, new Empty(), timeout);
     }
 
-    /** The node's state, as JSON. */
+    /** Requests the node's Raft status, and returns a future for a response that contains it as JSON. */
     public CompletableFuture<DebugNodeResponse> debugNode(Duration timeout) {
         return call(RaftServiceMethods.DEBUG_NODE, new Empty(), timeout);
     }
 
-    /** Makes the node take a snapshot. */
+    /** Asks the node to take a snapshot. */
     public CompletableFuture<Empty> createSnapshot(Duration timeout) {
         return call(RaftServiceMethods.CREATE_SNAPSHOT, new Empty(), timeout);
     }

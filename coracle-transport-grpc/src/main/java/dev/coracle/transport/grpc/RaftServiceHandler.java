@@ -12,45 +12,46 @@ import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
 
 /**
- * Answers the requests of raftify's service, now or later. Runs on a thread of the transport, of which there are few:
- * what takes long is to be handed on. An exception is told to the caller. (The ninth method, SendMessage, is the
- * transport's own.)
+ * Handles the requests of raftify's gRPC service, and responds immediately or later. The transport handles the
+ * service's {@code SendMessage} method itself. The methods run on one of a few transport threads, so slow work must be
+ * handed to another thread. An exception is reported to the caller.
  */
 public interface RaftServiceHandler {
     /**
-     * Takes the answer to one request, once; what comes later is ignored. Any thread may call; nothing blocks.
+     * Completes one request. Only the first outcome counts, and later ones are ignored. The methods may be called on
+     * any thread, and never block.
      *
-     * @param <R> the response
+     * @param <R> the type of the response
      */
     interface Reply<R> {
-        /** Answers. */
+        /** Sends the response to the caller. */
         void done(R response);
 
-        /** Fails the call with a text, where the response has no place for one. */
+        /** Fails the call with an error message, for a response type that has no error field. */
         void failed(String text);
     }
 
-    /** A node that wants to join asks for an id and for the members. */
+    /** Handles a joining node's request for a node ID and the list of members. */
     void requestId(RequestIdArgs args, Reply<RequestIdResponse> reply);
 
-    /** Changes the members. */
+    /** Handles a request to change the cluster's membership. */
     void changeConfig(ChangeConfigArgs args, Reply<ChangeConfigResponse> reply);
 
-    /** Proposes an entry; the answer comes when it is applied. */
+    /** Handles a request to propose a log entry, and responds when the entry has been applied. */
     void propose(ProposeArgs args, Reply<ProposeResponse> reply);
 
-    /** Tells the members, as JSON. */
+    /** Handles a request for the list of members, and responds with it as JSON. */
     void getPeers(Reply<GetPeersResponse> reply);
 
-    /** Replaces what is known of the members. */
+    /** Handles a request to replace this node's list of members and their addresses. */
     void setPeers(Peers peers, Reply<Empty> reply);
 
-    /** Leaves a joint configuration. */
+    /** Handles a request to leave a joint configuration. */
     void leaveJoint(Reply<Empty> reply);
 
-    /** Tells the node's state, as JSON. */
+    /** Handles a request for this node's Raft status, and responds with it as JSON. */
     void debugNode(Reply<DebugNodeResponse> reply);
 
-    /** Makes a snapshot. */
+    /** Handles a request to take a snapshot. */
     void createSnapshot(Reply<Empty> reply);
 }

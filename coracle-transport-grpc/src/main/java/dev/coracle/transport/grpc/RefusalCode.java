@@ -1,27 +1,27 @@
 package dev.coracle.transport.grpc;
 
-/** Why a node refused another one. */
+/** The reason why a node refused a connection from another node. */
 public enum RefusalCode {
-    /** A reason that has no code, or one that only a newer version knows. */
+    /** A reason that has no specific code, or whose code only a newer version knows. */
     OTHER,
-    /** They speak different versions of the protocol. */
+    /** The two nodes use different protocol versions. */
     VERSION,
-    /** They belong to different clusters. */
+    /** The two nodes belong to different clusters. */
     CLUSTER,
-    /** They belong to different groups. */
+    /** The two nodes belong to different Raft groups. */
     GROUP,
-    /** The caller took the receiver for another node: an address is wrong. */
+    /** The caller expected a node with a different ID at this address. */
     RECEIVER,
-    /** The id is known with another data directory, or is the receiver's own. */
+    /** The caller's ID is already known with a different data directory, or is the receiver's own ID. */
     INCARNATION,
-    /** The caller was removed from the cluster. */
+    /** The caller has been removed from the cluster. */
     REMOVED,
-    /** The certificate does not stand for the id that the caller claims. */
+    /** The caller's certificate is not valid for the node ID that it claims. */
     IDENTITY,
-    /** The cluster uses another dialect. */
+    /** The cluster uses a different wire protocol (dialect). */
     DIALECT,
-    /** The caller's data directory is an older copy, or a copy of it has run since. */
+    /** The caller's data directory is an outdated copy, or a copy of it has been run in the meantime. */
     COPY,
-    /** Another process answers that has the caller's id and a copy of its data directory. */
+    /** Another process is running with the caller's ID and a copy of its data directory. */
     RUNS_ELSEWHERE
 }

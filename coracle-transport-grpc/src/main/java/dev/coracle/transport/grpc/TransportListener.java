@@ -2,41 +2,52 @@ package dev.coracle.transport.grpc;
 
 import dev.coracle.node.StorageException;
 
-/** Hears what happens on the network. Any thread may call, also one of the network's: nothing may block. */
+/**
+ * Receives a transport's connection events and failures. The methods may be called on any thread, including network
+ * threads, and must not block.
+ */
 public interface TransportListener {
-    /** Hears nothing. */
+    /** A listener that ignores all events. */
     TransportListener NONE = new TransportListener() {};
 
-    /** A peer accepted this node's stream. */
+    /** Called when a peer has accepted this node's stream. */
     default void connected(long peer, long incarnation) {}
 
     /**
-     * A peer cannot be reached: the connection to it was lost, or the first attempt has failed. Further attempts follow, of
-     * which only {@link #connected} tells.
+     * Called when the connection to a peer was lost, or the first attempt to connect failed. The transport keeps
+     * retrying without further calls, until it reports {@link #connected}.
      */
     default void disconnected(long peer) {}
 
-    /** A node of another cluster calls this one as a member of its own, under this node's id. Called at each attempt. */
+    /**
+     * Called when a node of a different cluster connects, expecting one of its own members with this node's ID. Called
+     * for every attempt.
+     */
     default void mistaken(Handshake handshake) {}
 
-    /** As {@link #mistaken}, but the caller expects a member with another id at this address. */
+    /**
+     * Called when a node of a different cluster connects, expecting one of its own members with another ID at this
+     * address. Compare {@link #mistaken}.
+     */
     default void misaddressed(Handshake handshake) {}
 
     /**
-     * A peer refuses this node, or this node refuses what it found at the peer's address. Called once a change, not at
-     * each attempt; the attempts go on. {@link RefusalCode#REMOVED} means that this node is no member any more.
+     * Called when a peer refuses this node, or this node refuses the node that it found at the peer's address. The
+     * transport keeps retrying, and calls this method again only if the outcome changes. {@link RefusalCode#REMOVED}
+     * means that this node is no longer a member.
      */
     default void refused(long peer, RefusalCode code, String text) {}
 
     /**
-     * The store of snapshots has failed and must not be used any more. One that only found no room for a snapshot goes
-     * on, and the snapshot's sender is told.
+     * Called when the snapshot store has failed and must not be used anymore. A lack of space for one snapshot is not
+     * such a failure, and is reported to the snapshot's sender instead.
      */
     default void storageFailed(StorageException failure) {}
 
     /**
-     * A thread that answers calls ended by an error, for want of memory for example. Another one takes its place. A host's
-     * transport also reports a full heap that has interrupted a send, after which it must be closed.
+     * Called when a thread that serves calls has died, for example from an {@code OutOfMemoryError}. The thread is
+     * replaced. A host's transport also calls this if it ran out of memory during a send, after which it must be
+     * closed.
      */
     default void failed(Throwable error) {}
 }

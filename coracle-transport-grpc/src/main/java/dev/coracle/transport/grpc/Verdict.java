@@ -2,9 +2,9 @@ package dev.coracle.transport.grpc;
 
 import org.jspecify.annotations.Nullable;
 
-/** Whether a node may talk to this one, and if not, why. */
+/** The result of an admission check: a peer or client is either accepted, or refused with a reason. */
 public final class Verdict {
-    /** It may. */
+    /** The verdict that accepts the caller. */
     public static final Verdict ACCEPTED = new Verdict(null, "");
 
     private final @Nullable RefusalCode code;
@@ -15,20 +15,20 @@ public final class Verdict {
         this.text = text;
     }
 
-    /** It may not; the text says what differs and is told to the caller. */
+    /** Returns a verdict that refuses the caller. The message explains the mismatch, and is sent to the caller. */
     public static Verdict refused(RefusalCode code, String text) {
         return new Verdict(code, text);
     }
 
-    /** Tells whether it may. */
+    /** Returns true if the caller is accepted. */
     public boolean isAccepted() {
         return code == null;
     }
 
     /**
-     * The reason of a refusal.
+     * Returns the reason why the caller is refused.
      *
-     * @throws IllegalStateException if it was accepted
+     * @throws IllegalStateException if the caller is accepted
      */
     public RefusalCode code() {
         if (code == null) {
@@ -37,7 +37,7 @@ public final class Verdict {
         return code;
     }
 
-    /** What differs; empty if accepted. */
+    /** Returns the message that explains the refusal, or an empty string if the caller is accepted. */
     public String text() {
         return text;
     }

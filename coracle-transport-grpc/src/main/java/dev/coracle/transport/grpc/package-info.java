@@ -1,8 +1,9 @@
 /**
- * The network of the framework: one gRPC port a node, which carries consensus messages, snapshots and the framework's
- * own requests between nodes of this project, and serves raftify's {@code raft_service.RaftService} beside them.
+ * Coracle's gRPC transport. Each node has one port, which carries Raft messages, snapshots and request-response calls
+ * between nodes, and also serves raftify's {@code raft_service.RaftService}.
  *
- * <p>No code is generated: the methods are described by hand, and our codecs are their marshallers.
+ * <p>No code is generated. The gRPC method descriptors are written out in source, and use Coracle's codecs as
+ * marshallers.
  */
 @NullMarked
 package dev.coracle.transport.grpc;
