@@ -89,7 +89,7 @@ final class Transition {
         setShards(declared.name(), declared.shards());
         for (String name : declared.groupNames()) {
             long id = nextGroup++;
-            // An odd factor spreads consecutive ids over all bits.
+            // Multiplying by a large odd constant spreads consecutive IDs over all bits.
             long clusterId = (seed + id) * 0x9e37_79b9_7f4a_7c15L;
             while (!clusterIds.add(clusterId)) {
                 clusterId++;

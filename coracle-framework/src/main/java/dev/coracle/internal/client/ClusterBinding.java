@@ -124,7 +124,7 @@ public final class ClusterBinding {
         return wrapsResults;
     }
 
-    /** Returns whether the client would still accept any cluster that answered at this address. */
+    /** Returns whether the client is still unbound and would accept any cluster that responds at this address. */
     boolean acceptsAnyClusterAt(String address) {
         return id == 0 && name.isEmpty() && seeds.contains(address);
     }

@@ -183,7 +183,7 @@ final class DirectoryParts {
         return targets;
     }
 
-    /** Finds an unused file name, since some clusters reuse node ids. */
+    /** Finds an unused file name, since some clusters reuse node IDs. */
     private Path freeName(String name) throws IOException {
         Path free = path.resolve(name);
         for (int number = 2; disk.exists(free); number++) {

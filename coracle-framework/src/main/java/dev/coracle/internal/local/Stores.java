@@ -83,7 +83,7 @@ public record Stores(
                     SnapshotHead.read(source.data()).table().member(member);
             return details != null && details.incarnation() == incarnation;
         } catch (IOException | StorageException e) {
-            // The snapshot is damaged or has no header, so its origin is unknown.
+            // The snapshot is corrupt or has no header, so its origin is unknown.
             return false;
         }
     }

@@ -341,7 +341,7 @@ public final class RaftifyLeader {
         return Duration.ofNanos(Math.max(1, deadlineNanos - timing.nanoTime()));
     }
 
-    /** Passes a call's response to {@code next}, or its failure to the reply. */
+    /** Passes a call's response to {@code next}, or its failure to {@code reply}. */
     private <A> void onResponse(CompletableFuture<A> call, Reply<?> reply, Consumer<A> next) {
         var unused = call.whenComplete((response, error) -> {
             if (error != null) {

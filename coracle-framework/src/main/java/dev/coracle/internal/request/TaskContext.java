@@ -76,12 +76,12 @@ public record TaskContext(
         }
     }
 
-    /** Fails the reply and returns true if the dialect does not support sessions. */
+    /** Fails {@code reply} and returns true if the dialect does not support sessions. */
     public boolean refusesSessions(Reply<?> reply) {
         return refuses(rules.whyNoSessions(), reply);
     }
 
-    /** Fails the reply and returns true if the dialect does not support incarnations. */
+    /** Fails {@code reply} and returns true if the dialect does not support incarnations. */
     public boolean refusesIncarnations(Reply<?> reply) {
         return refuses(rules.whyNoIncarnations(), reply);
     }
@@ -98,8 +98,9 @@ public record TaskContext(
     }
 
     /**
-     * Transfers leadership to the most up-to-date responsive member of {@code voters}. The reply always fails: with
-     * {@code NOT_LEADER} and the new leader after a transfer, otherwise with the reason why none took place.
+     * Transfers leadership to the most up-to-date responsive member of {@code voters}. This method always fails
+     * {@code reply}: with {@code NOT_LEADER} and the new leader after a successful transfer, and otherwise with the
+     * reason why no transfer took place.
      */
     public void handOver(List<Long> voters, long deadlineNanos, Reply<?> reply) {
         node.status(deadlineNanos, Replies.onDone(reply, status -> {

@@ -63,7 +63,7 @@ public final class Calls {
         return Receiver.append(new ByteWriter().int64(index).int64(timeoutNanos), receiver);
     }
 
-    /** Adapts a decoder for {@code thenApply}. A malformed reply fails the future with an {@link IOException}. */
+    /** Adapts a decoder for {@code thenApply}. A malformed response fails the future with an {@link IOException}. */
     public static <T> Function<byte[], T> decoding(String address, Decoder<T> decoder) {
         return reply -> {
             try {
@@ -138,7 +138,7 @@ public final class Calls {
 
     private static int rank(Throwable error) {
         if (!(cause(error) instanceof CallException call)) {
-            // Either the address is invalid, or a member has replied.
+            // Either the address is invalid, or a member has responded.
             return cause(error) instanceof IllegalArgumentException ? 0 : 5;
         }
         if (isLinkageFailure(call)) {

@@ -34,7 +34,7 @@ public record MemberList(
         boolean pinning) {
     private static final Member.Role[] ROLES = {Member.Role.LEADER, Member.Role.VOTER, Member.Role.LEARNER};
 
-    /** The minimum size of an encoded member: id, role and address length. */
+    /** The minimum size of an encoded member: its ID, role and address length. */
     private static final int MIN_BYTES = Long.BYTES + 1 + Integer.BYTES;
 
     /** Returns the leader's address, or an empty string if unknown. */

@@ -235,7 +235,7 @@ public final class Settings<C, R extends @Nullable Object, S extends StateMachin
     }
 
     /** Creates the settings of a group type, which has no state machine yet. */
-    @SuppressWarnings("NullAway") // The machine is set in each replica's copy.
+    @SuppressWarnings("NullAway") // The state machine is set in each replica's copy.
     public Settings(Codec<C> commands, Codec<R> results) {
         this.commands = commands;
         this.results = results;
