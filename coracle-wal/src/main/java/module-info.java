@@ -1,5 +1,5 @@
-/** The write-ahead log and the snapshots of a node, in etcd's files. */
-@SuppressWarnings("module") // The modules that a package is exported to are built later.
+/** A node's write-ahead log and snapshot storage, in etcd's file formats. */
+@SuppressWarnings("module") // The targets of the qualified exports are built later, so the compiler cannot find them.
 module dev.coracle.wal {
     requires transitive dev.coracle.node;
     requires dev.coracle.codec;

@@ -12,29 +12,29 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the records of a whole log, and refuses what cannot be one: a segment missing in the middle, a wrong head, a
- * checksum that does not continue, metadata that differ, an unknown type.
+ * Reads the records of a whole log across its segments, and validates them. It rejects a missing segment, an invalid
+ * segment header, a broken checksum chain, conflicting metadata and unknown record types.
  *
- * <p>Segments but the last were synced before the next was begun, and so was every batch before the one behind it.
- * Hence damage is a torn tail only in the last segment, only behind the last known sync, and only if nothing that is
- * sound lies further behind it than one batch reaches; all other damage is corruption. The format alone cannot tell the
- * two apart, and etcd's own reader takes a flipped bit in a length for the end of the log.
+ * <p>Each segment is synced before the next one is started, and each batch before the next batch. Damage is therefore a
+ * torn tail only if it is in the last segment, after the last known sync, and no valid record follows it by more than
+ * one batch. All other damage is corruption. The format alone cannot distinguish the two, and etcd's reader mistakes a
+ * flipped bit in a length for the end of the log.
  *
- * <p>Batches are limited in what this project writes. Where the mark of the last sync says that somebody else wrote last,
- * or there is none, sound records behind the damage mean nothing by themselves; but what they say is committed was
- * durable before ({@link #provenIndex}).
+ * <p>Only Coracle limits the size of its batches. If the sync mark is missing or shows that another program wrote last,
+ * valid records after the damage do not prove corruption. Any index that they report as committed was durable, however;
+ * see {@link #provenIndex}.
  */
 final class ChainReader {
-    /** A checksum record and a metadata record. */
+    /** The number of records in a segment header: a checksum record and a metadata record. */
     private static final int HEAD_RECORDS = 2;
 
-    /** Whether the mark of the last sync speaks of this log. */
+    /** Whether the sync mark, which records the position of the last sync, matches this log. */
     private enum MarkFound {
-        /** The place that it names was not reached. */
+        /** The reader has not reached the mark's position yet. */
         NOT_YET,
-        /** The log has the mark's checksum there. */
+        /** The log has the mark's checksum at the mark's position. */
         YES,
-        /** It has no record that ends there, or another checksum. */
+        /** No record ends at the mark's position, or the checksum there differs. */
         NO
     }
 
@@ -42,14 +42,17 @@ final class ChainReader {
     private final int maxBatchBytes;
     private final @Nullable SyncedMark mark;
 
-    /** Where the mark's segment is among the segments; their number if it would follow, -1 if it is none of them. */
+    /**
+     * The list index of the segment that the sync mark refers to; the list's size if that would be the next segment, or
+     * -1 if it is not in the list.
+     */
     private final int markedSegment;
 
     private MarkFound markFound = MarkFound.NOT_YET;
 
     private int opened;
 
-    /** The segment of the record at hand; at the end, the last one. */
+    /** The segment of the current record, or the last segment at the end of the log. */
     private Segment segment;
 
     private @Nullable SegmentReader reader;
@@ -59,7 +62,11 @@ final class ChainReader {
     private @Nullable TornTail tornTail;
     private long provenIndex;
 
-    /** Reads these segments, ordered by sequence, at least one; {@code mark} is the last one that was written, or null. */
+    /**
+     * Creates a reader for one or more segments, sorted by sequence number.
+     *
+     * @param mark the latest sync mark, or null if there is none
+     */
     ChainReader(List<Segment> segments, int maxBatchBytes, @Nullable SyncedMark mark) {
         this.segments = segments;
         this.segment = segments.get(0);
@@ -78,7 +85,7 @@ final class ChainReader {
         return Long.compareUnsigned(name.sequence(), last) > 0 ? segments.size() : -1;
     }
 
-    /** Goes to the next record; false at the end of the log. */
+    /** Advances to the next record, and returns false at the end of the log. */
     boolean next() throws StorageException {
         try {
             if (opened == 0) {
@@ -120,25 +127,25 @@ final class ChainReader {
         return reader().offset();
     }
 
-    /** A copy of the data of the record at hand. */
+    /** Returns a copy of the current record's data, or null if it has none. */
     @Nullable
     Bytes data() {
         return reader().data();
     }
 
-    /** A copy of the data of the record at hand, which must have some. */
+    /** Returns a copy of the current record's data, and reports corruption if it has none. */
     byte[] requireData() throws StorageException {
         requireHasData();
         return Objects.requireNonNull(reader().data()).array();
     }
 
-    /** What the record at hand says of its entry; until the next one is asked for. */
+    /** Returns the header of the entry in the current record. The object is reused by the next call. */
     EntryHead entryHead() throws StorageException, CodecException {
         requireHasData();
         return reader().entryHead();
     }
 
-    /** The entry in the record at hand. */
+    /** Decodes the entry in the current record. */
     Entry entry() throws StorageException, CodecException {
         requireHasData();
         return reader().entry();
@@ -154,31 +161,33 @@ final class ChainReader {
         return new WalRecord(segment.path(), offset(), type(), reader().checksum(), data());
     }
 
-    /** The metadata at the head of every segment. */
+    /** Returns the metadata from the segment headers. */
     @Nullable
     Bytes metadata() {
         return metadata;
     }
 
-    /** Where the last record ends, once all are read. */
+    /** Returns the offset at which the last record ends. Valid after all records have been read. */
     long end() {
         return reader().end();
     }
 
-    /** The checksum of all data that was read. */
+    /** Returns the running checksum of all data read so far. */
     int checksum() {
         return reader == null ? 0 : reader.running();
     }
 
-    /** What stands behind the last record, once all are read, or null if that is nothing. */
+    /**
+     * Returns the torn tail after the last record, or null if there is none. Valid after all records have been read.
+     */
     @Nullable
     TornTail tornTail() {
         return tornTail;
     }
 
     /**
-     * The mark of the last sync, once all records are read, if it speaks of this log and nobody else has written behind
-     * it, as far as can be told; otherwise null.
+     * Returns the sync mark if it matches this log and no other program appears to have written after it, or null
+     * otherwise. Valid after all records have been read.
      */
     @Nullable
     SyncedMark ownMark() {
@@ -186,14 +195,14 @@ final class ChainReader {
     }
 
     /**
-     * The highest index that sound records behind a torn tail, further on than one batch reaches, know as committed: it
-     * was durable before the tail was written. 0 if there are none.
+     * Returns the highest commit index in the valid records that follow a torn tail by more than one batch, or 0 if
+     * there are none. That index was durable before the tail was written.
      */
     long provenIndex() {
         return provenIndex;
     }
 
-    /** The exception for the record at hand. */
+    /** Creates an exception that reports the current record as corrupt. */
     StorageException corrupt(String expected, String found) {
         return Damage.corrupt(segment.path(), offset(), expected, found);
     }
@@ -243,7 +252,7 @@ final class ChainReader {
             throw corrupt("a checksum record only at the head of a segment", "one behind it");
         }
         int checksum = reader().checksum();
-        // The segments before the first one that is left are gone, and with them the means to check its head.
+        // The first remaining segment's checksum record cannot be verified if earlier segments have been deleted.
         boolean known = opened > 1 || segment.name().sequence() == 0;
         if (known && checksum != reader().running()) {
             throw corrupt(
@@ -265,13 +274,16 @@ final class ChainReader {
         }
     }
 
-    /** A segment gets its name after its head was synced, so that a crash cannot leave one without. */
+    /**
+     * Creates the exception for an invalid segment header. This is always corruption, because a segment gets its name
+     * only after its header has been synced.
+     */
     private StorageException badHead(String found) {
         return Damage.corrupt(
                 segment.path(), end(), "the head of a segment: a checksum record, then a metadata record", found);
     }
 
-    /** Looks whether the record at hand ends where the mark is. */
+    /** Checks whether the current record ends at the sync mark's position and has its checksum. */
     private void seekMark() {
         if (mark != null && markFound == MarkFound.NOT_YET && opened - 1 == markedSegment && end() >= mark.offset()) {
             boolean same = end() == mark.offset() && checksum() == mark.checksum();
@@ -283,7 +295,7 @@ final class ChainReader {
         return opened - 1 != markedSegment || end() != closed.offset() || tornTail != null;
     }
 
-    /** What was synced must be there: the log must reach the mark, unless that is of another log. */
+    /** Reports corruption if the log ends before the sync mark, unless the mark belongs to a different log. */
     private void requireMark() throws StorageException {
         if (mark == null || markFound != MarkFound.NOT_YET || markedSegment < 0) {
             return;
@@ -321,7 +333,7 @@ final class ChainReader {
         }
     }
 
-    /** The highest index that proven records from {@code from} on know as committed. */
+    /** Returns the highest commit index in the checksum-verified records from offset {@code from} on. */
     private static long provenIndex(Segment segment, long from, long to) throws IOException {
         long highest = 0;
         SegmentReader behind = new SegmentReader(segment.file(), 0);
@@ -342,7 +354,7 @@ final class ChainReader {
                 return SnapshotRecordCodec.INSTANCE.decode(data.array()).index();
             }
         } catch (CodecException e) {
-            // Then it proves nothing.
+            // A record that cannot be decoded proves nothing.
         }
         return 0;
     }

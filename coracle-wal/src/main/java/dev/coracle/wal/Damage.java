@@ -5,11 +5,13 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 
-/** The texts of what goes wrong with files: what, where, and what to do next. */
+/** Creates storage exceptions whose messages say what is wrong, in which file, and what to do next. */
 final class Damage {
     private Damage() {}
 
-    /** A log that must not be used, because what it held may have been promised to somebody. */
+    /**
+     * Creates the exception for a corrupt log, which must not be used because it may have lost acknowledged entries.
+     */
     static StorageException corrupt(Path file, long offset, String expected, String found) {
         return new StorageException(file + " is corrupt at offset " + offset + ": expected " + expected + ", found "
                 + found
@@ -17,7 +19,7 @@ final class Damage {
                 + " remove this node from the cluster and let it join again under a new id with an empty directory");
     }
 
-    /** The system refused something. */
+    /** Creates the exception for a failed file operation. */
     static StorageException failed(String what, Path path, IOException cause) {
         if (cause instanceof AccessDeniedException denied) {
             return new StorageException(
@@ -33,7 +35,7 @@ final class Damage {
                 cause);
     }
 
-    /** The log was taken away while it was written. */
+    /** Creates the exception for a log that was deleted, moved or replaced while it was open. */
     static StorageException gone(Path file, IOException cause) {
         return new StorageException(
                 file + " is gone, or another file has its name: somebody has removed, moved or replaced the log of this"
@@ -44,7 +46,7 @@ final class Damage {
                 cause);
     }
 
-    /** Somebody else works in the directory. */
+    /** Creates the exception for a log directory that is locked by another user. */
     static StorageException inUse(Path directory) {
         return new StorageException(directory
                 + " is in use by another process, or opened twice by this one: a segment is locked. Stop the other"

@@ -6,8 +6,8 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 
 /**
- * What a log must know of an entry to find its place, read without copying its data; one object for all entries. An entry
- * that is not written as usual, with fields in their order and each once, is decoded like any other message.
+ * A reusable parser for the type, term and index of an encoded log entry, which avoids copying the entry's data. If the
+ * fields are not in the usual order, it falls back to the general decoder.
  */
 final class EntryHead {
     static final int TYPE_TAG = 1 << 3;
@@ -18,7 +18,7 @@ final class EntryHead {
 
     private static final EntryType[] TYPES = EntryType.values();
 
-    /** The most that a varint is shifted and is not negative yet. */
+    /** The largest shift at which seven more bits of a varint cannot make the value negative. */
     private static final int LAST_SHIFT = 56;
 
     private EntryType type = EntryType.NORMAL;
@@ -31,9 +31,9 @@ final class EntryHead {
     private int end;
 
     /**
-     * Reads a range of bytes.
+     * Parses the header of the entry in the given range of bytes.
      *
-     * @throws CodecException if they are no entry
+     * @throws CodecException if the bytes are not a valid entry
      */
     void read(byte[] source, int from, int to) throws CodecException {
         bytes = source;
@@ -60,7 +60,7 @@ final class EntryHead {
         return index;
     }
 
-    /** Whether it has data of at least a byte. */
+    /** Returns true if the entry has at least one byte of data. */
     boolean hasPayload() {
         return hasPayload;
     }
@@ -95,7 +95,10 @@ final class EntryHead {
         return true;
     }
 
-    /** The number, or the length, of the field that must come now; -1 if it does not, or does not fit 63 bits. */
+    /**
+     * Reads the varint value or length of the field with the given tag. Returns -1 if another field comes next, or the
+     * value exceeds 63 bits.
+     */
     private long field(int tag) {
         if (end - at < 2 || bytes[at] != tag) {
             return -1;

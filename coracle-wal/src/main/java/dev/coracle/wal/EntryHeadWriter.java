@@ -5,17 +5,17 @@ import dev.coracle.raft.EntryType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the fields of an entry before its data, as gogo does: zeros too. Entries one behind the other differ little
- * there, so most of it is kept from one to the next.
+ * Encodes the fields that precede an entry's data. Like etcd's gogo/protobuf code, it also writes fields that are zero.
+ * Consecutive entries have nearly identical headers, so most of the encoding is cached.
  */
 final class EntryHeadWriter {
-    /** The most bytes of a head that is stored in two words. */
+    /** The maximum size of a header that can be written as two 64-bit words. */
     static final int TWO_WORDS = 2 * Long.BYTES;
 
-    /** A head's tags of one byte each, and its type. */
+    /** The size of a header's three one-byte tags plus its type. */
     private static final int TAGS_AND_TYPE = 4;
 
-    /** The most bytes of a term and of an index that leave room in two words. */
+    /** The maximum encoded sizes of a term and an index for which the header fits into two words. */
     private static final int SHORT_TERM = 3;
 
     private static final int SHORT_INDEX = 5;
@@ -23,7 +23,7 @@ final class EntryHeadWriter {
     private long term = -1;
     private EntryType type = EntryType.NORMAL;
 
-    /** Up to the tag of the index, for that term and type. */
+    /** The cached encoding of the header up to the index's tag, for the cached term and type. */
     private long firstWord;
 
     private int firstBytes;
@@ -33,8 +33,8 @@ final class EntryHeadWriter {
     private int indexBytes;
 
     /**
-     * Stores the head of an entry whose data are shorter than {@link Varints#SHORT}. Up to {@link #TWO_WORDS} may be
-     * written over, or as many as the head has. Returns where it ends.
+     * Writes the header of an entry whose data is shorter than {@link Varints#SHORT}, and returns the end offset. It
+     * may overwrite up to {@link #TWO_WORDS} bytes, even if the header is shorter.
      */
     int put(byte[] target, int at, Entry entry) {
         byte @Nullable [] data = entry.data();
@@ -45,7 +45,7 @@ final class EntryHeadWriter {
         if (data == null || firstBytes > TAGS_AND_TYPE + SHORT_TERM || indexBytes > SHORT_INDEX) {
             return putLong(target, at, entry);
         }
-        // The words are stored as the checksum reads them.
+        // Store whole words, in the same units in which the checksum reads them.
         long rest = indexWord | (EntryHead.DATA_TAG | Varints.shortWord(data.length) << 8) << (Byte.SIZE * indexBytes);
         SegmentReader.LONGS.set(target, at, firstWord | rest << (Byte.SIZE * firstBytes));
         SegmentReader.LONGS.set(target, at + Long.BYTES, rest >>> (Byte.SIZE * (Long.BYTES - firstBytes)));
@@ -67,7 +67,7 @@ final class EntryHeadWriter {
 
     private void takeIndex(long next) {
         if (next == index + 1 && (next & 0x7f) != 0) {
-            // The lowest seven bits alone have changed.
+            // Only the lowest seven bits of the index have changed.
             indexWord++;
         } else {
             indexBytes = Varints.size(next);
@@ -76,7 +76,7 @@ final class EntryHeadWriter {
         index = next;
     }
 
-    /** Stores any head, byte by byte. Returns where it ends. */
+    /** Writes the header of any entry byte by byte, and returns the end offset. */
     @SuppressWarnings("EnumOrdinal") // See above.
     static int putLong(byte[] target, int offset, Entry entry) {
         byte @Nullable [] data = entry.data();

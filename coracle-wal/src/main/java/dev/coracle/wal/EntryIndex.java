@@ -10,34 +10,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the entries of the log stand in the segments: a place every {@link #SPACING_BYTES} or so, not one for each. What
- * lies between is found by reading on from a place.
+ * A sparse index from log indexes to positions in the segment files. It stores one position (a "place") about every
+ * {@link #SPACING_BYTES}, and finds other entries by scanning forward from there.
  *
- * <p>Entries may have been replaced by later ones. Only places of entries that are still in the log are kept, and they
- * ascend in the files as in the log:
+ * <p>Entries can be overwritten by later records. The index keeps only the positions of entries that are still in the
+ * log, so the positions ascend in both file order and log order:
  *
  * <pre>
- *   file    1 2 3 4 5 6 7 | 5 6 7 8 9      6 and 7 of the first row are not in the log any more
- *   places  1     4       | 5       9      the place of 7 was dropped when 5 was written again
+ *   file    1 2 3 4 5 6 7 | 5 6 7 8 9      the first 5, 6 and 7 were overwritten
+ *   places  1     4       | 5       9      the position of 7 was dropped when 5 was rewritten
  * </pre>
  *
- * So what is read from one place up to the next is the log up to the next place's entry, once a later record has
- * replaced earlier ones of its index and above.
+ * <p>Scanning from one position to the next, and letting each record replace earlier ones with the same or a higher
+ * index, yields exactly the log up to the next position's entry.
  *
- * <p>One thread writes the log and this index; any may read.
+ * <p>One thread writes the log and this index, and any thread may read them.
  */
 final class EntryIndex {
-    /** How far a reader may have to go to find an entry, not counting entries that are longer. */
+    /** The distance between indexed positions, which bounds the scan for an entry unless single entries are larger. */
     static final int SPACING_BYTES = 64 << 10;
 
     private static final int FIRST_CAPACITY = 16;
 
     /**
-     * What a reader sees. Slots below {@code count} of the arrays are never written again while it may be in use, and
-     * {@code end} is where the records end that were handed to the last segment's file.
+     * An immutable view of the index for readers. The first {@code count} array slots are never modified while the view
+     * may be in use, and {@code end} is the end of the records written to the last segment's file.
      */
     private record View(Places places, int count, @Nullable Segment last, long end) {
-        /** How far a segment may be read: to its last record if it is full, not at all if it was just begun. */
+        /**
+         * Returns the offset up to which a segment may be read: unlimited for a completed segment, and 0 for one that
+         * was just started.
+         */
         long readableEnd(Segment segment) {
             if (last == null || segment.name().sequence() < last.name().sequence()) {
                 return Long.MAX_VALUE;
@@ -46,14 +49,17 @@ final class EntryIndex {
         }
     }
 
-    /** The places' entries, where they stand, and the checksum of all data before them. */
+    /**
+     * Parallel arrays that hold, for each indexed entry, its log index, its file position, and the running checksum
+     * before it.
+     */
     private static final class Places {
         private final long[] indexes;
         private final Segment[] segments;
         private final long[] offsets;
         private final int[] checksums;
 
-        /** How many bytes of segments lie before each place, counted from some point. */
+        /** The total number of segment bytes before each indexed entry, from an arbitrary origin. */
         private final long[] positions;
 
         Places(int capacity) {
@@ -64,7 +70,7 @@ final class EntryIndex {
             positions = new long[capacity];
         }
 
-        /** A copy of the places from one to before another. */
+        /** Returns a copy of the slots in the range [from, to). */
         Places copy(int from, int to, int capacity) {
             Places copy = new Places(capacity);
             int length = to - from;
@@ -79,7 +85,8 @@ final class EntryIndex {
 
     private volatile View view = new View(new Places(FIRST_CAPACITY), 0, null, 0);
 
-    // The writer's own: where the newest entry stands, and the newest place, which is in the same segment.
+    // Used only by the writer: the positions of the newest entry and of the newest indexed entry, which are in the same
+    // segment.
     private @Nullable Segment segment;
     private long segmentPosition;
     private long lastOffset;
@@ -87,9 +94,9 @@ final class EntryIndex {
     private long placeOffset;
 
     /**
-     * Notes an entry that is about to be written, or was read in the order of the files.
+     * Records the position of an entry that is about to be written, or that was read in file order.
      *
-     * @param checksum that of all data before it
+     * @param checksum the running checksum of all data before the entry
      */
     @SuppressWarnings("ReferenceEquality") // A shortcut: another object for the same segment takes the long way.
     void add(long index, Segment where, long offset, int checksum) {
@@ -113,7 +120,7 @@ final class EntryIndex {
         while (kept > 0 && now.places.indexes[kept - 1] >= index) {
             kept--;
         }
-        // What was dropped may be in use: it is not written over.
+        // Copy the arrays instead of overwriting dropped slots, which readers may still be using.
         Places places = now.places;
         if (kept < now.count || kept == places.indexes.length) {
             places = places.copy(0, kept, Math.max(FIRST_CAPACITY, 2 * kept));
@@ -126,13 +133,13 @@ final class EntryIndex {
         view = new View(places, kept + 1, now.last, now.end);
     }
 
-    /** Everything up to {@code end} of the last segment can be read now. */
+    /** Makes the records up to offset {@code end} of the last segment visible to readers. */
     void flushed(Segment last, long end) {
         View now = view;
         view = new View(now.places, now.count, last, end);
     }
 
-    /** Forgets what stands in segments before one: they are about to be deleted. */
+    /** Removes the positions in all segments before the given one, which are about to be deleted. */
     void removeBefore(Segment first) {
         View now = view;
         int from = 0;
@@ -147,15 +154,15 @@ final class EntryIndex {
         }
     }
 
-    /** Tells whether a segment with an entry is, or may be, still there. */
+    /** Checks whether the entry with the given index may still be in a segment. */
     boolean reaches(long index) {
         View now = view;
         return now.count > 0 && now.places.indexes[0] <= index;
     }
 
     /**
-     * The lowest index, not below {@code low}, from which on the entries up to {@code high} take about {@code bytes};
-     * {@code high} if there is none.
+     * Returns the lowest index, not below {@code low}, such that the entries from there to {@code high} take about
+     * {@code bytes}. Returns {@code high} if there is none.
      */
     long lowestWithin(long low, long high, long bytes) {
         View now = view;
@@ -174,15 +181,15 @@ final class EntryIndex {
         return one.name().sequence() == other.name().sequence();
     }
 
-    /** The place at or before an entry, or -1. */
+    /** Returns the slot of the last indexed entry at or before the given index, or -1 if there is none. */
     private static int floor(View now, long index) {
         int found = Arrays.binarySearch(now.places.indexes, 0, now.count, index);
         return found >= 0 ? found : -found - 2;
     }
 
     /**
-     * Reads entries of [low, high), as many as fit into {@code maxSize} bytes but at least one; none if they are not
-     * there any more.
+     * Reads as many entries from [low, high) as fit into {@code maxSize} bytes, but at least one. Returns an empty list
+     * if the entries are no longer in the log.
      */
     List<Entry> read(long low, long high, long maxSize) throws IOException, StorageException {
         View now = view;
@@ -196,7 +203,8 @@ final class EntryIndex {
             if (reader == null) {
                 reader = new SegmentReader(here.file(), now.places.offsets[place], now.places.checksums[place]);
             }
-            // A place is noted before its entry is written: the next one may be where no record is yet.
+            // A position is indexed before its entry is written, so the next position may lie beyond the readable
+            // records.
             long end = now.readableEnd(here);
             if (goesOnHere) {
                 end = Math.min(end, now.places.offsets[place + 1]);
@@ -229,13 +237,13 @@ final class EntryIndex {
         }
     }
 
-    /** Puts entries together as they are read. */
+    /** Collects the result of a read from the scanned records. */
     private static final class Collector {
         private final long high;
         private final long maxSize;
         private final List<Entry> found = new ArrayList<>();
 
-        /** What was read since the last place, later entries in the place of earlier ones. */
+        /** The entries scanned since the last indexed position, without those that were overwritten. */
         private final List<Entry> current = new ArrayList<>();
 
         private long next;
@@ -252,7 +260,7 @@ final class EntryIndex {
             return full || next >= high;
         }
 
-        /** Takes the entry in the record at hand, whose data is copied only if it is wanted. */
+        /** Adds the entry in the current record, and copies its data only if it is in the requested range. */
         void add(SegmentReader reader) throws CodecException {
             long index = reader.entryHead().index();
             while (!current.isEmpty() && current.get(current.size() - 1).index() >= index) {
@@ -263,7 +271,9 @@ final class EntryIndex {
             }
         }
 
-        /** Takes what is wanted of the entries before {@code border}: what is there of them is the log now. */
+        /**
+         * Moves the requested entries below {@code border} to the result, because no later record can overwrite them.
+         */
         void take(long border) {
             for (Entry entry : current) {
                 if (isFull() || entry.index() >= border) {

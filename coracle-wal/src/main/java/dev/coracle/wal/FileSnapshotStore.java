@@ -31,23 +31,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Snapshots in etcd's files, {@code term-index.snap}, of any size. They are written under a temporary name, synced,
- * renamed, and the directory is synced.
+ * A snapshot store that keeps snapshots of any size in etcd's file format, named {@code term-index.snap}. Each file is
+ * written under a temporary name, synced and renamed, and then the directory is synced.
  *
- * <p>A file is a checksum and the encoded snapshot that it covers. What fits {@value #SMALL_BYTES} bytes is written as
- * Go does, to the byte. Of more neither length nor checksum is known before the end, so the metadata come first and the
- * numbers get all the bytes that they could need, which Go reads as well; the checksum is put together from those of the
- * parts.
+ * <p>A file consists of a checksum and the encoded snapshot. Snapshots of up to {@value #SMALL_BYTES} bytes are
+ * byte-for-byte identical to etcd's. Larger snapshots are streamed, so their length and checksum are unknown until the
+ * end. For those, the metadata comes first and the numbers are padded to their maximum width, which etcd can also read.
  *
- * <p>The directory is guarded by the lock of the log beside it, and nothing is deleted that another process may be
- * writing before {@link WalLogStore#open} holds that.
+ * <p>The directory is protected by the lock of the log next to it. Temporary files are deleted only after
+ * {@link WalLogStore#open} has acquired that lock.
  */
 public final class FileSnapshotStore implements SnapshotStore {
     static final int SMALL_BYTES = 64 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(FileSnapshotStore.class);
 
-    /** A file is synced whenever it has grown by this much, so that the sync at its end does not grow with its size. */
+    /** The number of bytes after which a growing snapshot file is synced, so that the final sync stays short. */
     private static final long SYNC_BYTES = 32 << 20;
 
     private static final String SUFFIX = ".snap";
@@ -69,12 +68,12 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     /**
-     * Opens a directory of snapshots, which is created if it is missing.
+     * Opens a snapshot directory, and creates it if necessary.
      *
-     * @param disk where it is
-     * @param directory the snapshots
-     * @param group the only group whose snapshots these are
-     * @throws StorageException if the system refuses it
+     * @param disk the file system
+     * @param directory the snapshot directory
+     * @param group the ID of the only group whose snapshots the store holds
+     * @throws StorageException if the directory cannot be created
      */
     public static FileSnapshotStore open(Disk disk, Path directory, long group) throws StorageException {
         try {
@@ -86,11 +85,11 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     /**
-     * Snapshots that are only looked at: nothing is made, and the directory may be missing.
+     * Returns a store for reading snapshots only. Nothing is created, and the directory need not exist.
      *
-     * @param disk the operating system
-     * @param directory the snapshots
-     * @param group the only group whose snapshots these are
+     * @param disk the file system
+     * @param directory the snapshot directory
+     * @param group the ID of the only group whose snapshots the store holds
      */
     public static FileSnapshotStore forReading(Disk disk, Path directory, long group) {
         return new FileSnapshotStore(disk, directory, group);
@@ -106,9 +105,9 @@ public final class FileSnapshotStore implements SnapshotStore {
     /**
      * {@inheritDoc}
      *
-     * <p>The whole file is read and verified before this returns, and read a second time by whoever wants the data: a
-     * state machine that restores while it reads would otherwise have taken damaged bytes before the checksum at the end
-     * tells. That checksum is looked at once more all the same, for the disk may have changed its mind.
+     * <p>This implementation reads and verifies the whole file before it returns, so that a state machine never
+     * consumes damaged bytes. The checksum is verified again while the caller reads the data, in case the disk returns
+     * different bytes the second time.
      */
     @Override
     public Source open(long ofGroup, EntryId id) throws StorageException {
@@ -191,7 +190,10 @@ public final class FileSnapshotStore implements SnapshotStore {
         }
     }
 
-    /** Gives a synced file its durable name. A new name that cannot be made durable is taken back, since nobody would know of it. */
+    /**
+     * Renames a synced file to its final name, and syncs the directory. If the sync fails, a newly created name is
+     * removed again, because nothing would track it.
+     */
     private synchronized void publish(Path temporary, Path path) throws IOException {
         boolean replaces = disk.exists(path);
         disk.rename(temporary, path);
@@ -205,12 +207,15 @@ public final class FileSnapshotStore implements SnapshotStore {
         }
     }
 
-    /** The directory of the snapshots. */
+    /** Returns the directory that contains the snapshot files. */
     public Path directory() {
         return directory;
     }
 
-    /** The metadata of a snapshot if it is there and sound, or null; a damaged one is added to {@code damaged}. */
+    /**
+     * Returns a snapshot's metadata, or null if the snapshot is missing or damaged. A damaged snapshot is added to
+     * {@code damaged}.
+     */
     @Nullable
     SnapshotMetadata findSound(EntryId id, List<EntryId> damaged) throws StorageException {
         try {
@@ -231,7 +236,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         }
     }
 
-    /** Renames a damaged snapshot, so that nobody trips over it again, and keeps it for whoever wants to know. */
+    /** Renames a damaged snapshot, so that it is not used again but remains available for inspection. */
     void setAside(EntryId damaged) throws IOException {
         Path path = directory.resolve(fileName(damaged));
         Path aside = directory.resolve(fileName(damaged) + WalLogStore.BROKEN_SUFFIX);
@@ -241,8 +246,8 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     /**
-     * Deletes what was not finished when the process before died. Only for who holds the lock that guards the directory,
-     * and before anything is written; {@link WalLogStore#open} does it itself.
+     * Deletes the temporary files that a crash left behind. The caller must hold the lock that protects the directory,
+     * and must not have started writing. {@link WalLogStore#open} calls this automatically.
      */
     public void deleteTemporaries() throws StorageException {
         try {
@@ -271,7 +276,7 @@ public final class FileSnapshotStore implements SnapshotStore {
                 : null;
     }
 
-    /** A file that is not what it was when it was written. */
+    /** Thrown if a snapshot file fails verification. */
     static final class DamagedSnapshotException extends StorageException {
         private static final long serialVersionUID = 1L;
 
@@ -313,7 +318,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         }
     }
 
-    /** The data within a file. */
+    /** Streams the data section of a snapshot file, and verifies its checksum at the end. */
     private static final class DataStream extends InputStream {
         private final DiskFile file;
         private final long end;
@@ -361,16 +366,18 @@ public final class FileSnapshotStore implements SnapshotStore {
         private final ByteBuffer buffer = ByteBuffer.allocate(SMALL_BYTES);
         private final OutputStream data = new SinkStream();
 
-        /** Opened when the data no longer fit the buffer, or at the end. */
+        /** The temporary file, which is opened when the data outgrows the buffer or the snapshot is committed. */
         private @Nullable DiskFile file;
 
-        /** Bytes of data written to the file. */
+        /** The number of data bytes written to the file so far. */
         private long written;
 
         private boolean ended;
         private boolean renamed;
 
-        /** The first failure to write data. Who writes them may not have passed it on, as a {@code PrintStream} does not. */
+        /**
+         * The first write failure. It is remembered because the writer may swallow it, as a {@code PrintStream} does.
+         */
         private @Nullable IOException failure;
 
         FileSink(SnapshotMetadata metadata) {
@@ -419,12 +426,15 @@ public final class FileSnapshotStore implements SnapshotStore {
                     disk.delete(temporary);
                 }
             } catch (IOException e) {
-                // It is deleted when the log is opened next.
+                // The file will be deleted the next time that the log is opened.
                 LOG.warn("cannot delete {}, which is of no use any more: {}", temporary, e.toString());
             }
         }
 
-        /** The file as Go would write it, or null if Go would take it for an empty one. */
+        /**
+         * Returns the whole file as etcd would write it, or null if its checksum is 0, which etcd treats as an empty
+         * file.
+         */
         private byte @Nullable [] canonical() {
             Bytes bytes = Bytes.of(Arrays.copyOf(buffer.array(), buffer.position()));
             return SnapshotFileHead.canonical(EtcdCodec.INSTANCE.snapshots().encode(new Snapshot(metadata, bytes)));
@@ -437,7 +447,7 @@ public final class FileSnapshotStore implements SnapshotStore {
             return file;
         }
 
-        /** Empties the buffer into the file, behind the place of the head. */
+        /** Writes the buffer to the file, after the space reserved for the header. */
         private void writeOut() throws IOException {
             int length = buffer.position();
             openFile().write(buffer.flip(), SnapshotFileHead.size(metadata) + written);

@@ -13,32 +13,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prepares the next segment before it is needed, filled with zeros so that syncs of it need not allocate blocks, and
- * deletes released segments: a chunk, or a file, a turn. The next segment gets the blocks of a released one if it can, since
- * the file system holds up the log's syncs while it allocates and frees them. Writes down how far the log is durable, after
- * each cut and otherwise once a second, so that no append waits for that.
+ * The log's background worker, which preallocates the next segment, deletes released segments, and writes the sync
+ * mark. Each iteration handles one chunk or one file.
  *
- * <p>Failures here are not final, as nothing that was promised is touched: without a prepared segment the log makes one
- * itself, and a released one that stays costs space only. Both are tried again later.
+ * <p>The next segment is filled with zeros, so that syncing it later allocates no blocks. It reuses a released segment
+ * if possible, because allocating and freeing blocks delays the log's syncs. The sync mark is written after each
+ * segment switch and otherwise once a second, so that appends never wait for it.
+ *
+ * <p>Failures are retried later and are not fatal, because no acknowledged data is involved. Without a prepared segment
+ * the log creates one itself, and an undeleted segment only wastes space.
  */
 final class Housekeeping implements Agent {
-    /** A file that is locked, and zeros all over if it was prepared here. */
+    /** A locked file that will become the next segment. It is filled with zeros if this worker prepared it. */
     record Spare(Path path, DiskFile file) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
 
-    /** How much is written and synced at once: the log's own syncs may have to wait for that. */
+    /**
+     * The number of bytes written and synced per step. It is small, because the log's own syncs may have to wait for
+     * it.
+     */
     private static final int CHUNK_BYTES = 256 << 10;
 
-    /** So much is synced at once while the log's own syncs cover a chunk or more, and take that long anyway. */
+    /**
+     * The number of bytes synced per step while the log's own syncs are at least a chunk large, and so are slow anyway.
+     */
     private static final int BUSY_SYNC_BYTES = 4 * CHUNK_BYTES;
 
     private static final long RETRY_NANOS = 1_000_000_000;
 
-    /** How often the mark of the last sync is written while the segment stays the same. */
+    /** The interval at which the sync mark is written while the log stays in one segment. */
     static final long MARK_NANOS = 1_000_000_000;
 
-    /** New files are called 0 and 1 in turn: one is being put into use when the next is made. */
+    /**
+     * The number of temporary file names. Spare files alternate between 0 and 1, because one is being activated while
+     * the next is created.
+     */
     private static final int NAMES = 2;
 
     private final Disk disk;
@@ -55,32 +65,32 @@ final class Housekeeping implements Agent {
     private volatile Runnable wakeUp = () -> {};
 
     /**
-     * A released segment that the next one is made of. It keeps its name, with a suffix, so that it takes no other file's; nor
-     * does etcd take it for an empty one, as it does with those called 0 and 1.
+     * A released segment that will be reused as the next one. It keeps its name plus a suffix, so that it collides with
+     * no other file, and so that etcd does not assume that it is empty, as it does for the files named 0 and 1.
      */
     private @Nullable Path reusable;
 
     private @Nullable Spare filling;
 
-    /** How much of {@link #filling} is zeros. */
+    /** The number of bytes of {@link #filling} that have been zeroed. */
     private long filled;
 
-    /** How long {@link #filling} is to be: longer than a segment if it was so before. */
+    /** The target length of {@link #filling}, which exceeds the segment size if a reused file was already longer. */
     private long wanted;
 
-    /** How much space {@link #filling} has already. */
+    /** The number of bytes that are already allocated for {@link #filling}. */
     private volatile long allocated;
 
     private int nextName;
     private boolean waiting;
     private boolean spacious = true;
 
-    /** What the last sync covered, as the log's writer says. */
+    /** The position of the log's last sync, as reported by the writer. */
     private volatile SyncedMark synced;
 
     private volatile boolean largeSyncs;
 
-    /** The last mark that was written, and the file of marks until a write of it fails. */
+    /** The last sync mark that was written. The file below becomes null after a failed write. */
     private SyncedMark written;
 
     private @Nullable SyncedFile marks;
@@ -89,7 +99,7 @@ final class Housekeeping implements Agent {
     private long retryNanos;
     private boolean closed;
 
-    /** For a log that is durable up to {@code mark}, which is written down before this returns. */
+    /** Creates the worker for a log that is durable up to {@code mark}, and writes that mark before it returns. */
     Housekeeping(Disk disk, Path directory, WalOptions options, SyncedMark mark) throws IOException {
         this.disk = disk;
         this.directory = directory;
@@ -111,7 +121,10 @@ final class Housekeeping implements Agent {
         wakeUp = newWakeUp;
     }
 
-    /** Tells whether the next segment is certain and free space above the watermark. May be called by any thread. */
+    /**
+     * Checks whether there is space for the next segment in addition to the low-space threshold. May be called from any
+     * thread.
+     */
     boolean hasSpace() {
         long needed = options.lowSpaceBytes() + (ready.get() == null ? options.segmentBytes() - allocated : 0);
         return usableBytes >= needed;
@@ -121,12 +134,12 @@ final class Housekeeping implements Agent {
         return usableBytes;
     }
 
-    /** Tells whether a segment is prepared. */
+    /** Checks whether the next segment has been prepared. */
     boolean isReady() {
         return ready.get() != null;
     }
 
-    /** Notes what a sync has made durable: after it, never before. */
+    /** Records the position up to which the log is durable. Call this only after the sync has completed. */
     void noteSync(SyncedMark mark) {
         boolean cut = !mark.segment().equals(synced.segment());
         largeSyncs = cut ? largeSyncs : mark.offset() - synced.offset() >= CHUNK_BYTES;
@@ -136,7 +149,7 @@ final class Housekeeping implements Agent {
         }
     }
 
-    /** The prepared segment, which is the caller's then, or null. */
+    /** Hands the prepared segment over to the caller, or returns null if none is ready. */
     @Nullable
     Spare take() {
         Spare spare = ready.getAndSet(null);
@@ -144,7 +157,7 @@ final class Housekeeping implements Agent {
         return spare;
     }
 
-    /** Has a segment deleted, whose open file is no more the caller's. Oldest first. */
+    /** Schedules a segment for deletion, and takes ownership of its open file. Segments must be passed oldest first. */
     void delete(Segment segment) {
         released.add(segment);
         wakeUp.run();
@@ -188,7 +201,10 @@ final class Housekeeping implements Agent {
         return 1;
     }
 
-    /** A mark that cannot be written costs certainty at the next opening, and nothing else; the file is given up. */
+    /**
+     * Writes a sync mark. On failure, marks are no longer written, which only weakens the corruption check at the next
+     * start.
+     */
     private void mark(SyncedMark mark) {
         SyncedFile file = marks;
         if (file == null) {
@@ -204,7 +220,11 @@ final class Housekeeping implements Agent {
         }
     }
 
-    /** Ends the work. The log is closed, or about to be: at {@code last}, or by a failure if that is null. */
+    /**
+     * Stops this worker when the log closes.
+     *
+     * @param last the final sync mark, or null if the log has failed
+     */
     synchronized void close(@Nullable SyncedMark last) {
         closed = true;
         if (last != null) {
@@ -227,7 +247,7 @@ final class Housekeeping implements Agent {
         released.clear();
     }
 
-    /** Says once that space ran out, and that it is back. */
+    /** Logs once when disk space runs out, and once when it is available again. */
     private void noteSpace() {
         boolean now = hasSpace();
         if (spacious && !now) {
@@ -280,7 +300,7 @@ final class Housekeeping implements Agent {
             filling = reuse(old);
             size = filling.file().size();
         } else if (isRoomy()) {
-            // Emptied, or what a crash left in it would stand behind the records of the new segment.
+            // Truncate the file. Otherwise, data left by a crash would follow the new segment's records.
             filling = create(disk, directory.resolve(nextName + SegmentDirectory.TEMPORARY_SUFFIX));
             nextName = (nextName + 1) % NAMES;
         }
@@ -309,11 +329,12 @@ final class Housekeeping implements Agent {
             return 1;
         }
         Segment oldest = released.peek();
-        // The mark must not name a segment that is gone, or it would mean nothing after a crash.
+        // Keep the segment that the sync mark refers to, or the mark would be useless after a crash.
         if (oldest == null || (marks != null && !isBefore(oldest.name(), written.segment()))) {
             return 0;
         }
-        // Its name goes while it is locked, and durably before the next one's, so that a crash leaves no gap.
+        // Remove the segment's name while it is still locked, and sync before the next removal, so that a crash leaves
+        // no gap.
         Path kept = directory.resolve(oldest.name().fileName() + SegmentDirectory.TEMPORARY_SUFFIX);
         if (disk.exists(oldest.path())) {
             if (reusable == null && isRoomy()) {
@@ -324,9 +345,9 @@ final class Housekeeping implements Agent {
         }
         disk.syncDirectory(directory);
         released.remove();
-        // Whoever still reads from it finds it closed, and not other bytes.
+        // Close the file, so that a concurrent reader gets an error instead of reused bytes.
         oldest.file().close();
-        // Perhaps since an attempt that failed behind the renaming.
+        // The file may also remain from an earlier attempt that failed after the rename.
         if (disk.exists(kept)) {
             reusable = kept;
         }
@@ -359,7 +380,7 @@ final class Housekeeping implements Agent {
         }
     }
 
-    /** An empty file, locked. */
+    /** Creates an empty file and locks it. */
     static Spare create(Disk disk, Path path) throws IOException {
         return lock(disk, path, Disk.Mode.CREATE_OR_TRUNCATE);
     }

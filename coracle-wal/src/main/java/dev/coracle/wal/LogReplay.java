@@ -19,24 +19,24 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a Raft log out of the records of a {@link ChainReader}. Later entries replace earlier ones from their index on.
- * A snapshot record within the log marks a place; one that the log does not lead to means that the leader sent the
- * snapshot, and the log begins anew behind it:
+ * Reconstructs a Raft log from the records of a {@link ChainReader}. A later entry replaces all earlier entries from
+ * its index on. A snapshot record that matches an entry only marks that position. Any other snapshot was sent by the
+ * leader, and the log restarts after it:
  *
  * <pre>
  *   entries 48 49 50   snapshot 100   entries 101 102   state commit 100
  * </pre>
  *
- * Such a snapshot counts once a state says that it is committed. Until then it may be half of a batch whose rest was
- * lost; an entry at or below its index, or another snapshot, takes the log up where the snapshot interrupted it.
+ * <p>Such a snapshot takes effect only when a hard state commits it, because it may be part of a batch whose rest was
+ * lost. Until then, another snapshot, or an entry at or below its index, resumes the earlier log.
  */
 final class LogReplay {
-    /** The log's contiguous entries: their terms and where they stand, and what they follow. */
+    /** A contiguous range of log entries, with their terms and file positions. */
     private static final class Log {
-        /** From the index before the first entry on; that index's term is 0 if it is unknown. */
+        /** The terms, starting at the index before the first entry. That index has term 0 if its term is unknown. */
         private final TermIndex terms;
 
-        /** Whether a snapshot stands at the base, so that nothing at or below it can be replaced. */
+        /** Whether the log starts after a snapshot, so that no entry at or below the base index can be replaced. */
         private final boolean afterSnapshot;
 
         private final EntryIndex places = new EntryIndex();
@@ -54,7 +54,7 @@ final class LogReplay {
             return terms.lastIndex();
         }
 
-        /** The term at an index of the log or of its base; 0 if unknown. */
+        /** Returns the term of an entry or of the base index, or 0 if it is unknown. */
         long term(long index) {
             return terms.term(index);
         }
@@ -76,23 +76,23 @@ final class LogReplay {
 
     private boolean endsInterrupted;
 
-    /** Of all data before the record at hand. */
+    /** The running checksum of all data before the current record. */
     private int checksumBefore;
 
     private HardState state = HardState.EMPTY;
 
-    /** The commit of the state before the last one. */
+    /** The commit index of the second-to-last hard state. */
     private long earlierCommit;
 
     private final Set<EntryId> snapshots = new LinkedHashSet<>();
 
     /**
-     * Those that did not count when the log went on. The log has other entries there if its cluster lost the majority that
-     * had committed them, and one member began a new one.
+     * The snapshots that were never committed before the earlier log resumed. The log may have different entries at
+     * their indexes, if the cluster was recovered from one member after losing its majority.
      */
     private final Set<EntryId> abandoned = new HashSet<>();
 
-    /** A replay that begins with the segment of the given name. */
+    /** Creates a replay that starts at the segment with the given name. */
     LogReplay(ChainReader records, SegmentName first) {
         this.records = records;
         this.log = new Log(new EntryId(0, Math.max(first.index() - 1, 0)), false);
@@ -140,10 +140,11 @@ final class LogReplay {
     }
 
     /**
-     * What is there from the newest snapshot on that is committed, sound, and followed by the log.
+     * Returns the recovered log, starting from the newest snapshot that is committed, undamaged and continued by the
+     * log.
      *
-     * @param damaged gets the snapshots that would have been newer, but are damaged
-     * @throws StorageException if there is none
+     * @param damaged receives any newer snapshots that were skipped because they are damaged
+     * @throws StorageException if there is no usable snapshot
      */
     Recovered recover(FileSnapshotStore files, List<EntryId> damaged) throws StorageException {
         List<EntryId> candidates = new ArrayList<>(snapshots);
@@ -178,44 +179,43 @@ final class LogReplay {
     }
 
     /**
-     * Tells whether the log ends with a snapshot that does not count, so that it is not clear what entries that are
-     * written now would continue. Another record of a snapshot that counts ends that.
+     * Checks whether the log ends with an uncommitted snapshot, which would make it ambiguous what new entries
+     * continue. Writing the recovered snapshot's record again resolves that.
      */
     boolean endsInterrupted() {
         return endsInterrupted;
     }
 
-    /** The terms of the log from the first index whose term is known. */
+    /** Returns the log's terms, starting at the first index whose term is known. */
     List<EntryId> knownTerms() {
         long base = log.baseIndex();
         if (base == 0 || log.afterSnapshot) {
             return log.terms.toList();
         }
-        // The entry at the base was in a segment that is deleted.
+        // The base entry's term is unknown, because its segment has been deleted.
         return base == log.lastIndex() ? List.of() : log.terms.listBehind(new EntryId(log.term(base + 1), base + 1));
     }
 
-    /** Where the entries of the log stand. */
+    /** Returns the index of the entries' file positions. */
     EntryIndex places() {
         return log.places;
     }
 
-    /** The last index of the log. */
     long lastIndex() {
         return log.lastIndex();
     }
 
-    /** The term at the last index, or 0 if it is unknown. */
+    /** Returns the term of the last entry, or 0 if it is unknown. */
     long lastTerm() {
         return log.term(log.lastIndex());
     }
 
-    /** The last state, or empty. */
+    /** Returns the last hard state, or the empty one if there is none. */
     HardState state() {
         return state;
     }
 
-    /** Goes on with the log that a snapshot interrupted. */
+    /** Resumes the log that an uncommitted snapshot had interrupted. */
     private void takeUp(Log before) {
         abandoned.add(new EntryId(log.term(log.baseIndex()), log.baseIndex()));
         log = before;
@@ -231,7 +231,7 @@ final class LogReplay {
             if (log.afterSnapshot || index == 0) {
                 throw records.corrupt("an entry above index " + log.baseIndex(), "index " + index);
             }
-            // The oldest segment that is left begins by replacing entries of one that is gone.
+            // The oldest remaining segment starts by overwriting entries of a deleted segment.
             log = new Log(new EntryId(0, index - 1), false);
         }
         if (state.commit() > log.lastIndex()) {
@@ -251,7 +251,7 @@ final class LogReplay {
         }
         if (index <= log.lastIndex()) {
             if (entry.term() == log.term(index) && !records.entry().equals(written(index))) {
-                // A leader creates one entry of its term at an index (§5.3, log matching).
+                // A leader creates at most one entry per index in its term (§5.3, log matching).
                 throw records.corrupt(
                         "the entry " + index + " of term " + entry.term() + " as it was written before", "another one");
             }
@@ -265,7 +265,7 @@ final class LogReplay {
         log.terms.append(index, entry.term());
     }
 
-    /** An entry that was read before. Written twice are only a few, if any, so going back to the file costs nothing. */
+    /** Rereads an earlier entry from its file. That is cheap, because few entries are ever written twice. */
     private @Nullable Entry written(long index) throws StorageException {
         log.places.flushed(records.segment(), records.offset());
         try {

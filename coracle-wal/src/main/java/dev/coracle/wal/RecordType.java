@@ -2,17 +2,19 @@ package dev.coracle.wal;
 
 import org.jspecify.annotations.Nullable;
 
-/** What a record of the log holds. */
+/** The type of a record in the write-ahead log. */
 public enum RecordType {
-    /** Bytes given when the log was created, repeated at the head of each segment. */
+    /**
+     * Application-defined bytes that were given when the log was created, and are repeated in each segment's header.
+     */
     METADATA(1),
-    /** An entry of the Raft log. */
+    /** A record that contains one Raft log entry. */
     ENTRY(2),
-    /** A hard state. */
+    /** A record that contains the Raft hard state: term, vote and commit index. */
     STATE(3),
-    /** The head of a segment: the checksum of all data in the segments before. */
+    /** The first record of a segment, which contains the checksum of all data in the earlier segments. */
     CHECKSUM(4),
-    /** What a durable snapshot covers. */
+    /** A record that contains the index, term and configuration of a durable snapshot. */
     SNAPSHOT(5);
 
     private static final RecordType[] VALUES = values();
@@ -23,12 +25,12 @@ public enum RecordType {
         this.number = number;
     }
 
-    /** The number on disk. */
+    /** Returns the number that represents this record type on disk. */
     public int number() {
         return number;
     }
 
-    /** The type with that number on disk, or null. */
+    /** Returns the record type with the given on-disk number, or null if there is none. */
     public static @Nullable RecordType of(long number) {
         return number < 1 || number > VALUES.length ? null : VALUES[(int) number - 1];
     }

@@ -10,28 +10,30 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes records to the end of a segment. They are put together in a small array, which stays near the processor, and go
- * from there to the buffer that the system reads from; both are reused for ever, and nothing is allocated for an entry.
- * What is longer than the array goes to the buffer directly.
+ * Appends records to a segment without allocating. Records are assembled in a small, cache-friendly array (the chunk),
+ * and are then copied to a direct buffer for the write. Data that is larger than the chunk goes straight to the buffer.
  *
- * <p>The checksum stands before the data that it covers, and how many bytes it takes is known last: an entry goes where
- * it belongs if it takes five, as fifteen of sixteen do, and is moved if not. It runs over data where they come from and
- * not over their copy, because a processor waits when it reads bytes that it has just stored in other pieces.
+ * <p>A record's checksum precedes its data, but its varint length is known only afterward. An entry is therefore placed
+ * as if the checksum took five bytes, which is true for 15 of 16 values, and is moved otherwise. The checksum is
+ * computed from the source arrays rather than the copy, to avoid store-forwarding stalls.
  */
 final class RecordWriter {
-    /** Bits of a record's length that tell how many bytes of padding follow: the sign, and the three lowest above 56. */
+    /**
+     * The bit position of the padding size in a record's length word. The sign bit flags padding, and the three bits
+     * from here give its size.
+     */
     private static final int PADDING_SHIFT = 56;
 
     private static final long PADDED = 0x80L << PADDING_SHIFT;
     private static final int ALIGNMENT = 8;
 
-    /** The most bytes before an entry's data, and between it and its context. */
+    /** An upper bound on an entry's encoded bytes other than its data and context. */
     private static final int HEAD_BYTES = 64;
 
-    /** What a record takes beside its data, at most: length, type, checksum, length of the data, padding. */
+    /** An upper bound on a record's size excluding its data: length, type, checksum, data length and padding. */
     static final int OVERHEAD_BYTES = 32;
 
-    /** What a record of an entry takes beside the entry's data and context, at most. */
+    /** An upper bound on the size of an entry's record, excluding the entry's data and context. */
     static final int ENTRY_OVERHEAD_BYTES = OVERHEAD_BYTES + HEAD_BYTES;
 
     private static final int CHUNK_BYTES = 8 << 10;
@@ -42,18 +44,20 @@ final class RecordWriter {
     private static final int CHECKSUM_TAG = 2 << 3;
     private static final int DATA_TAG = 3 << 3 | 2;
 
-    /** The type, the tag of the checksum and that of the data's length. */
+    /** The encoded sizes of a record's type field, and of the tags of its checksum and data. */
     private static final int TYPE_BYTES = 2;
 
     private static final int TAG_BYTES = 1;
     private static final int LONGEST_CHECKSUM = 5;
 
-    /** What stands before the length of the data if the checksum is long. */
+    /** The size of a record header up to the data field, if the checksum takes five bytes. */
     private static final int LONG_HEAD_BYTES = SegmentReader.LENGTH_BYTES + TYPE_BYTES + TAG_BYTES + LONGEST_CHECKSUM;
 
     private static final byte[] NONE = new byte[0];
 
-    /** What systems keep of a file in memory at once. Where their pages are longer, they may have to read. */
+    /**
+     * The assumed page size of the operating system's file cache. With larger pages, a write may have to read first.
+     */
     private static final int PAGE_BYTES = 4 << 10;
 
     private static final byte[] ZEROS = new byte[PAGE_BYTES];
@@ -61,38 +65,49 @@ final class RecordWriter {
     private final RunningChecksum checksum = new RunningChecksum();
     private final EntryHeadWriter heads = new EntryHeadWriter();
 
-    /** Words may reach a little further than the record that they are in. */
+    /**
+     * The array in which records are assembled. It has extra space, because word-sized writes may extend past a
+     * record's end.
+     */
     private final byte[] chunk = new byte[CHUNK_BYTES + EntryHeadWriter.TWO_WORDS];
 
-    /** How much of the chunk is used. */
+    /** The number of bytes in the chunk. */
     private int length;
 
-    /** What comes before the chunk and is not in the file yet. */
+    /** The records that precede the chunk and have not been written to the file yet. */
     private ByteBuffer buffer = ByteBuffer.allocateDirect(FIRST_CAPACITY);
 
     private DiskFile file;
 
-    /** How far the file has zeros behind the records. */
+    /** The offset up to which the file contains zeros after the records. */
     private long zerosEnd;
 
-    /** Where in the file the chunk begins. */
+    /** The file offset at which the chunk starts. */
     private long position;
 
     private long records;
 
-    /** Begins at {@code offset} of {@code file}, with the checksum of the data before it. */
+    /**
+     * Creates a writer that starts at {@code offset} in {@code file}, given the running checksum of the data before it.
+     */
     RecordWriter(DiskFile file, long offset, int checksum) {
         this.file = file;
         this.position = offset;
         this.checksum.start(checksum);
     }
 
-    /** Has pages filled with zeros up to {@code end}, where zeros stand already. */
+    /**
+     * Allows writes to be padded with zeros to a page boundary, up to offset {@code end}. The file must already contain
+     * zeros there.
+     */
     void fillPagesUpTo(long end) {
         zerosEnd = end;
     }
 
-    /** Goes on at an offset of another file, with the checksum up to there. What was written must have been flushed. */
+    /**
+     * Switches to an offset in another file, given the running checksum at that point. All records must have been
+     * flushed.
+     */
     void moveTo(DiskFile next, long offset, int checksumSoFar) {
         int waiting = buffer.position() + length;
         Check.that(waiting == 0, "%d bytes were not flushed", waiting);
@@ -102,12 +117,12 @@ final class RecordWriter {
         zerosEnd = 0;
     }
 
-    /** Where the next record will stand. */
+    /** Returns the file offset of the next record. */
     long offset() {
         return position + length;
     }
 
-    /** Up to where the records were handed to the file. */
+    /** Returns the offset up to which records have been written to the file. */
     long flushedOffset() {
         return position - buffer.position();
     }
@@ -117,24 +132,24 @@ final class RecordWriter {
         return position + PAGE_BYTES - 1 & -PAGE_BYTES;
     }
 
-    /** How many records were written by this. */
+    /** Returns the number of records that this writer has written. */
     long records() {
         return records;
     }
 
-    /** The checksum of all data up to there. */
+    /** Returns the running checksum of all data written so far. */
     int checksum() {
         return checksum.value();
     }
 
-    /** The most bytes that the record of an entry takes. */
+    /** Returns an upper bound on the size of an entry's record. */
     static long maxRecordBytes(Entry entry) {
         byte @Nullable [] context = entry.context();
         return (long) ENTRY_OVERHEAD_BYTES + entry.payloadSize() + (context == null ? 0 : context.length);
     }
 
     void writeEntry(Entry entry) throws IOException {
-        // The codec leaves out a type that is 0.
+        // encodedSize() omits a type of 0, but the log always writes the type.
         int size = entry.encodedSize() + (entry.type() == EntryType.NORMAL ? 2 : 0);
         if (size > CHUNK_BYTES - OVERHEAD_BYTES) {
             writeLongEntry(entry, size);
@@ -170,12 +185,12 @@ final class RecordWriter {
         }
     }
 
-    /** Writes the head of a segment: the checksum so far. */
+    /** Writes the checksum record that starts a segment. */
     void writeChecksum() throws IOException {
         write(RecordType.CHECKSUM, null);
     }
 
-    /** Hands everything to the file. */
+    /** Writes all buffered records to the file, without syncing. */
     void flush() throws IOException {
         spill();
         if (buffer.position() > 0) {
@@ -186,8 +201,8 @@ final class RecordWriter {
     }
 
     /**
-     * Puts zeros behind the records up to the end of their last page. If a part of a page is written that the system has
-     * dropped from memory, the system reads the page first, and the writer waits for the disk.
+     * Pads the write with zeros to the end of its last page. Writing only part of an uncached page would make the
+     * operating system read the page from disk first.
      */
     private void fillPage() {
         long end = Math.min(pageEnd(position), zerosEnd);
@@ -209,7 +224,7 @@ final class RecordWriter {
         return Varints.put(target, offset + TAG_BYTES, context.length);
     }
 
-    /** Puts a record around an entry that is in the chunk. */
+    /** Adds the record header and padding around an entry that is already in the chunk. */
     private void finishEntry(int at, int size) {
         long value = Integer.toUnsignedLong(checksum.value());
         int shorter = LONGEST_CHECKSUM - Varints.size(value);
@@ -217,7 +232,7 @@ final class RecordWriter {
         if (shorter == 0) {
             records++;
             padding = putLength((long) at + size - length - SegmentReader.LENGTH_BYTES);
-            // Eight bytes at once: the type, the tag of the checksum, and the five that it takes.
+            // Write the type, the checksum's tag and its five bytes as one 64-bit word.
             SegmentReader.LONGS.set(
                     chunk,
                     length + SegmentReader.LENGTH_BYTES,
@@ -256,7 +271,7 @@ final class RecordWriter {
 
     // ---- any record
 
-    /** The length of a record. Returns how much padding it needs. */
+    /** Writes a record's length word, and returns the number of padding bytes that the record needs. */
     private int putLength(long recordBytes) {
         int padding = (int) -recordBytes & ALIGNMENT - 1;
         SegmentReader.LONGS.set(
@@ -264,7 +279,10 @@ final class RecordWriter {
         return padding;
     }
 
-    /** The record up to its data, of which there are none if it is -1. Returns how much padding must follow. */
+    /**
+     * Writes a record's header, and returns the number of padding bytes that must follow the data. A {@code dataLength}
+     * of -1 means no data.
+     */
     private int putRecordHead(RecordType type, int dataLength) {
         records++;
         long value = Integer.toUnsignedLong(checksum.value());
@@ -286,7 +304,7 @@ final class RecordWriter {
         return padding;
     }
 
-    /** Less than eight, which may reach beyond the chunk as words may. */
+    /** Appends fewer than eight zero bytes with one word-sized write, which may use the chunk's extra space. */
     private void putZeros(int count) {
         SegmentReader.LONGS.set(chunk, length, 0L);
         length += count;
@@ -304,7 +322,7 @@ final class RecordWriter {
 
     // ---- the chunk and the buffer
 
-    /** Makes room for {@code count} bytes in the chunk, which has that much when it is empty. */
+    /** Ensures that the chunk has space for {@code count} bytes, which must not exceed its capacity. */
     private void reserve(int count) throws IOException {
         if (count > CHUNK_BYTES - length) {
             spill();
@@ -313,7 +331,7 @@ final class RecordWriter {
 
     private void spill() throws IOException {
         putIntoBuffer(chunk, length);
-        // Only now: if there was no memory for a larger buffer, the records are still in the chunk.
+        // Clear the chunk only now, so that its records survive a failure to allocate a larger buffer.
         length = 0;
     }
 
@@ -328,7 +346,9 @@ final class RecordWriter {
         }
     }
 
-    /** Makes room for {@code count} bytes in the buffer: grows it while it may, then empties it. */
+    /**
+     * Ensures that the buffer has space for {@code count} bytes, by growing it up to its limit and then writing it out.
+     */
     private void reserveInBuffer(int count) throws IOException {
         if (buffer.remaining() >= count) {
             return;
@@ -342,7 +362,10 @@ final class RecordWriter {
         }
     }
 
-    /** Empties the buffer, which begins with so many bytes of records. */
+    /**
+     * Writes the buffer to the file and clears it. The first {@code recordBytes} bytes are records, and the rest is
+     * padding.
+     */
     private void write(int recordBytes) throws IOException {
         file.write(buffer.flip(), position - recordBytes);
         buffer.clear();

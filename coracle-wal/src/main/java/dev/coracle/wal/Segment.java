@@ -3,9 +3,12 @@ package dev.coracle.wal;
 import dev.coracle.node.DiskFile;
 import java.nio.file.Path;
 
-/** An open segment. There is never a second open file of it in this process: closing that would drop the lock. */
+/**
+ * An open segment file of the log. The process must not open the file a second time, because closing the second handle
+ * would release the lock.
+ */
 record Segment(SegmentName name, Path path, DiskFile file) {
-    /** Tells whether the file has lost its name: a node that released it may write other bytes there. */
+    /** Checks whether the file has been deleted or renamed. The node that released it may then be overwriting it. */
     boolean isGone() {
         return !file.isAt(path);
     }

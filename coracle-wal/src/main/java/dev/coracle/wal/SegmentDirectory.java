@@ -10,19 +10,21 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** The files of a log's directory. */
+/** Lists, opens and cleans up the files in a log's directory. */
 final class SegmentDirectory {
-    /** What the names of files end with that nobody needs after a crash: etcd ignores them too. */
+    /** The suffix of temporary files, which are not needed after a crash. etcd ignores them too. */
     static final String TEMPORARY_SUFFIX = ".tmp";
 
-    /** The name under which a segment is made that was not prepared; the prepared ones are called by numbers. */
+    /**
+     * The temporary name of a segment that is created on demand. Preallocated segments have numeric temporary names.
+     */
     static final String UNPREPARED = "new" + TEMPORARY_SUFFIX;
 
     private static final byte[] ZEROS = new byte[64 << 10];
 
     private SegmentDirectory() {}
 
-    /** The names of the segments, by sequence. Other files are none of ours. */
+    /** Returns the names of the segments, sorted by sequence number. Other files are ignored. */
     static List<SegmentName> names(Disk disk, Path directory) throws IOException {
         List<SegmentName> names = new ArrayList<>();
         for (String file : disk.list(directory)) {
@@ -35,12 +37,12 @@ final class SegmentDirectory {
         return names;
     }
 
-    /** Opens segments to be read. */
+    /** Opens the given segments for reading. */
     static List<Segment> open(Disk disk, Path directory, List<SegmentName> names) throws StorageException {
         return open(disk, directory, names, Disk.Mode.READ);
     }
 
-    /** Opens and locks segments to be written. */
+    /** Opens and locks the given segments for writing. */
     static List<Segment> lock(Disk disk, Path directory, List<SegmentName> names) throws StorageException {
         return open(disk, directory, names, Disk.Mode.WRITE);
     }
@@ -71,23 +73,23 @@ final class SegmentDirectory {
         }
     }
 
-    /** Closes files of which nothing is wanted any more. */
+    /** Closes the given segments, ignoring errors. */
     static void closeAll(Iterable<Segment> segments) {
         for (Segment segment : segments) {
             close(segment.file());
         }
     }
 
-    /** Closes a file of which nothing is wanted any more, so that a failure to do so means nothing. */
+    /** Closes a file that is no longer needed, ignoring errors. */
     static void close(DiskFile file) {
         try {
             file.close();
         } catch (IOException e) {
-            // Closing only gives back what the process holds; what must be durable was synced before.
+            // Ignore the error. Closing only frees resources, and all data that must be durable was synced earlier.
         }
     }
 
-    /** Deletes the temporary files that a crash left. Only for who holds the lock. */
+    /** Deletes the temporary files that a crash left behind. The caller must hold the log's lock. */
     static void deleteTemporaries(Disk disk, Path directory) throws IOException {
         for (String name : disk.list(directory)) {
             if (name.endsWith(TEMPORARY_SUFFIX)) {
@@ -96,7 +98,7 @@ final class SegmentDirectory {
         }
     }
 
-    /** The directory that a path's name stands in. */
+    /** Returns a path's parent directory, or the path itself if it is a root. */
     static Path parentOf(Path path) {
         Path parent = path.toAbsolutePath().getParent();
         return parent == null ? path.toAbsolutePath() : parent;

@@ -6,21 +6,21 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A segment's name.
+ * The two numbers in a segment's file name.
  *
- * @param sequence its number, from 0 without gaps
- * @param index the index that was expected next when the segment was begun: one more than that of the last record
+ * @param sequence the segment's number; segments are numbered consecutively from 0
+ * @param index the next expected log index when the segment was started
  */
 record SegmentName(long sequence, long index) {
     static final SegmentName FIRST = new SegmentName(0, 0);
 
-    /** What the names of segments end with. */
+    /** The file name extension of segments. */
     static final String SUFFIX = ".wal";
 
     private static final int HEX = 16;
     private static final Pattern PATTERN = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.wal");
 
-    /** The name that {@code fileName} is, or null if it is none. */
+    /** Parses a segment's file name, or returns null if the file is not a segment. */
     static @Nullable SegmentName parse(String fileName) {
         Matcher matcher = PATTERN.matcher(fileName);
         return matcher.matches()

@@ -17,21 +17,21 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the records of one segment in order and follows the chain of checksums. It tells damage from the end, and does
- * not decide what either means: that takes the whole log.
+ * Reads the records of one segment in order, and verifies their checksum chain. It distinguishes damage from the end of
+ * the records, but leaves the interpretation to the caller, who sees the whole log.
  */
 final class SegmentReader {
-    /** What stands at the next place. */
+    /** The result of trying to read the next record. */
     enum Outcome {
-        /** A record, as the accessors tell. */
+        /** A valid record was read, and is available through the accessors. */
         RECORD,
-        /** No record: a length of zero, or the end of the file. */
+        /** There are no more records: the next length is zero, or the file ends. */
         END,
-        /** Something that is no whole and sound record, as {@link #damage} tells. */
+        /** The next record is incomplete or invalid, as described by {@link #damage}. */
         DAMAGE
     }
 
-    /** Numbers of eight bytes in an array, the lowest byte first. */
+    /** Accesses a byte array as little-endian 64-bit values. */
     static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     static final int LENGTH_BYTES = Long.BYTES;
@@ -41,10 +41,10 @@ final class SegmentReader {
     private static final int ALIGNMENT = 8;
     private static final int WINDOW_BYTES = 256 << 10;
 
-    /** The shortest record: type and checksum. */
+    /** The size of the shortest possible record, which has only a type and a checksum. */
     private static final int SMALLEST_RECORD = 4;
 
-    /** What a length, a type and the tag of a checksum take, as everybody writes them. */
+    /** The size of a record's length word, type and checksum tag in the usual encoding. */
     private static final int HEAD_BYTES = LENGTH_BYTES + 3;
 
     private static final byte TYPE_TAG = 1 << 3;
@@ -68,7 +68,7 @@ final class SegmentReader {
     private long next;
     private String damage = "";
 
-    // The record at hand; its data is in the window, and a length of -1 means that it has none.
+    // The current record. Its data is in the window, and a data length of -1 means that it has none.
     private long offset;
     private long end;
     private long type;
@@ -76,12 +76,12 @@ final class SegmentReader {
     private int dataAt;
     private int dataLength;
 
-    /** Reads a segment whose chain begins with {@code checksum}. */
+    /** Creates a reader at the start of a segment, given the running checksum at that point. */
     SegmentReader(DiskFile file, int checksum) throws IOException {
         this(file, 0, checksum);
     }
 
-    /** Reads on from a record, with the checksum of all data before it. */
+    /** Creates a reader at a record's offset, given the running checksum of all data before it. */
     SegmentReader(DiskFile file, long offset, int checksum) throws IOException {
         this.file = file;
         this.size = file.size();
@@ -90,7 +90,7 @@ final class SegmentReader {
         this.running.start(checksum);
     }
 
-    /** Goes to the next record. After anything but a record it stays where it is. */
+    /** Advances to the next record. If there is no valid record, the position does not change. */
     Outcome next() throws IOException {
         if (next == size) {
             damage = "the file ends";
@@ -110,7 +110,7 @@ final class SegmentReader {
             return Outcome.DAMAGE;
         }
         if (type == RecordType.CHECKSUM.number()) {
-            // It says what came before, and adds nothing.
+            // A checksum record states the checksum of the earlier data, and does not change it.
             next = end;
             return Outcome.RECORD;
         }
@@ -127,27 +127,27 @@ final class SegmentReader {
         return Outcome.RECORD;
     }
 
-    /** Why there was no record. */
+    /** Returns the reason why the last call of {@link #next} found no record. */
     String damage() {
         return damage;
     }
 
-    /** Where the record at hand stands. */
+    /** Returns the file offset of the current record. */
     long offset() {
         return offset;
     }
 
-    /** The number of its type. */
+    /** Returns the current record's type number. */
     long type() {
         return type;
     }
 
-    /** The checksum in it. */
+    /** Returns the checksum stored in the current record. */
     int checksum() {
         return checksum;
     }
 
-    /** A copy of its data, or null if it has none. */
+    /** Returns a copy of the current record's data, or null if it has none. */
     @Nullable
     Bytes data() {
         return dataLength < 0 ? null : Bytes.of(Arrays.copyOfRange(window, dataAt, dataAt + dataLength));
@@ -158,36 +158,36 @@ final class SegmentReader {
     }
 
     /**
-     * What its data say as an entry; until the next one is asked for.
+     * Parses the header of the entry in the current record. The object is reused by the next call.
      *
-     * @throws CodecException if they are none
+     * @throws CodecException if the record's data is not a valid entry
      */
     EntryHead entryHead() throws CodecException {
         entryHead.read(window, dataAt, dataAt + Math.max(dataLength, 0));
         return entryHead;
     }
 
-    /** The entry that its data are. */
+    /** Decodes the entry in the current record. */
     Entry entry() throws CodecException {
         return EtcdCodec.INSTANCE.entries().decode(window, dataAt, Math.max(dataLength, 0));
     }
 
-    /** Where the last record ends. */
+    /** Returns the offset at which the last valid record ends. */
     long end() {
         return next;
     }
 
-    /** The checksum of all data up to there. */
+    /** Returns the running checksum of all data up to the end of the last valid record. */
     int running() {
         return running.value();
     }
 
-    /** Goes on with a chain that a checksum record began. */
+    /** Continues the checksum chain from the value in a checksum record. */
     void startChain(int value) {
         running.start(value);
     }
 
-    /** Behind the last byte that is not zero, but not before the end of the last record. */
+    /** Returns the offset after the file's last non-zero byte, or the end of the last record if that is greater. */
     long contentEnd() throws IOException {
         long contentEnd = next;
         for (long position = next; position < size; ) {
@@ -207,16 +207,16 @@ final class SegmentReader {
     }
 
     /**
-     * Searches, at every eighth byte from {@code from} on, for a record followed by one whose checksum continues its
-     * own. Each proves the other: nothing else makes 32 bits agree.
+     * Searches the 8-byte-aligned offsets from {@code from} on for two consecutive records whose checksums chain. A
+     * matching 32-bit checksum shows that both are real records.
      *
-     * @return where the first of the two stands, or -1
+     * @return the offset of the first of the two records, or -1 if there is none
      */
     long findProvenRecord(long from, long to) throws IOException {
         long position = from;
         while (to - position > HEAD_BYTES) {
             load(position, HEAD_BYTES);
-            // What looks like the head of a record is rare, so that this loop is all that the search costs.
+            // Few offsets look like a record header, so this loop dominates the cost of the search.
             int first = (int) (position - windowStart);
             int last = (int) Math.min(windowLength, to - windowStart) - HEAD_BYTES;
             int at = first;
@@ -234,14 +234,17 @@ final class SegmentReader {
         return -1;
     }
 
-    /** Goes on behind the first of two records that prove each other, with the second. */
+    /**
+     * Positions the reader after the record that {@link #findProvenRecord} found, so that it reads the second record of
+     * the pair next.
+     */
     void goBehindProven(long position) throws IOException {
         Check.that(parse(position), "no record at offset %d", position);
         next = end;
         running.start(checksum);
     }
 
-    /** Tells whether the window holds, at {@code at}, the head of a record as it is written today. */
+    /** Checks whether the window contains a record header in the usual encoding at offset {@code at}. */
     private boolean isHead(int at) {
         return window[at + LENGTH_BYTES] == TYPE_TAG
                 && window[at + LENGTH_BYTES + 2] == CHECKSUM_TAG
@@ -272,8 +275,8 @@ final class SegmentReader {
     }
 
     /**
-     * Tells whether a length is one that anybody writes: with the padding that fills the record up to eight bytes or, as
-     * very old versions did, without any.
+     * Checks whether a length word is plausible: either padded to a multiple of eight bytes, or unpadded as in very old
+     * etcd versions.
      */
     private static boolean isLength(long length, boolean padded) {
         long bytes = length & LENGTH_MASK;
@@ -282,7 +285,10 @@ final class SegmentReader {
         return bytes >= SMALLEST_RECORD && (top == (padding == 0 ? 0 : 0x80 | padding) || (top == 0 && !padded));
     }
 
-    /** Takes apart what stands at {@code position}, without its checksum. False, with the damage, if it is no record. */
+    /**
+     * Parses the record at {@code position} without verifying its checksum. Returns false, and sets the damage
+     * description, if it is malformed.
+     */
     private boolean parse(long position) throws IOException {
         load(position, LENGTH_BYTES);
         return parse(position, littleEndian(position));
@@ -316,7 +322,7 @@ final class SegmentReader {
         dataLength = -1;
         int start = cursor.at;
         if (window[start] == TYPE_TAG && window[start + 1] >= 0 && window[start + 2] == CHECKSUM_TAG) {
-            // So begins what is written today, and a record has at least these three bytes.
+            // Fast path for the usual encoding. Every record has at least these three bytes.
             type = window[start + 1];
             cursor.at += 3;
             checksum = (int) cursor.varint();
@@ -345,7 +351,10 @@ final class SegmentReader {
         return cursor.valid;
     }
 
-    /** The fields of a record in the window. What does not fit makes it invalid, and the values mean nothing then. */
+    /**
+     * Parses the fields of a record in the window. Malformed input marks the cursor as invalid, after which its values
+     * are meaningless.
+     */
     private final class Cursor {
         private final int limit;
         private int at;
@@ -401,16 +410,16 @@ final class SegmentReader {
         return (long) LONGS.get(window, (int) (position - windowStart));
     }
 
-    /** Brings bytes of the file into the window, which grows to hold them. */
+    /** Loads a range of the file into the window, growing the window if necessary. */
     private void load(long position, int length) throws IOException {
-        // Small enough to be compiled into its callers, as what follows is not.
+        // Keep this method small enough to be inlined, with the slow path in fill().
         if (position < windowStart || position + length > windowStart + windowLength) {
             fill(position, length);
         }
     }
 
     private void fill(long position, int length) throws IOException {
-        // What is there already of a record that ends behind the window is not read again.
+        // Keep the part of the record that is already in the window, instead of reading it again.
         int kept = position < windowStart ? 0 : (int) Math.max(windowStart + windowLength - position, 0);
         byte[] larger = length > window.length ? new byte[length] : window;
         System.arraycopy(window, kept == 0 ? 0 : (int) (position - windowStart), larger, 0, kept);

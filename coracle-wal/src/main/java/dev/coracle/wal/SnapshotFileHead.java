@@ -9,17 +9,18 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What stands before the data of a snapshot that was streamed. Its size depends on the metadata alone, so that it can be
- * written when the data's length and checksum are known:
+ * The header of a streamed snapshot file. Its size depends only on the metadata, so its space can be reserved and
+ * filled in once the data's length and checksum are known:
  *
  * <pre>
  *   1: checksum, in 5 bytes
- *   2: length of all that follows, in 10 bytes
- *      2: metadata, their length in 5 bytes
- *      1: the data, their length in 10 bytes
+ *   2: length of everything that follows, in 10 bytes
+ *      2: metadata, with its length in 5 bytes
+ *      1: data, with its length in 10 bytes
  * </pre>
  *
- * <p>Go refuses a file whose checksum is 0. If that comes out, the last two lengths share their 15 bytes differently.
+ * <p>etcd rejects a file whose checksum is 0. If that checksum results, the last two lengths split their 15 bytes
+ * differently to change it.
  */
 final class SnapshotFileHead {
     static final int CHECKSUM_TAG = 1 << 3;
@@ -31,12 +32,12 @@ final class SnapshotFileHead {
     private static final int LENGTH_BYTES = 10;
     private static final int LENGTHS_BYTES = 15;
 
-    /** Two fields, before what the checksum covers. */
+    /** The size of the checksum and length fields, which the checksum does not cover. */
     private static final int OUTER_BYTES = 1 + CHECKSUM_BYTES + 1 + LENGTH_BYTES;
 
     private final byte[] bytes;
 
-    /** The head for data of the given checksum and length. */
+    /** Creates the header for snapshot data with the given checksum and length. */
     SnapshotFileHead(SnapshotMetadata metadata, int dataChecksum, long dataLength) {
         byte[] encoded = EtcdCodec.INSTANCE.snapshotMetadata().encode(metadata);
         RunningChecksum head = new RunningChecksum();
@@ -62,7 +63,7 @@ final class SnapshotFileHead {
         return bytes;
     }
 
-    /** The size of the head of a snapshot with these metadata. */
+    /** Returns the header size for a snapshot with the given metadata. */
     static long size(SnapshotMetadata metadata) {
         return OUTER_BYTES
                 + 2L
@@ -70,7 +71,7 @@ final class SnapshotFileHead {
                 + EtcdCodec.INSTANCE.snapshotMetadata().sizeOf(metadata);
     }
 
-    /** A whole file around an encoded snapshot, in the fewest bytes, or null if its checksum is 0. */
+    /** Returns a complete file for an encoded snapshot in the minimal encoding, or null if its checksum would be 0. */
     static byte @Nullable [] canonical(byte[] snapshot) {
         RunningChecksum checksum = new RunningChecksum();
         checksum.update(snapshot, 0, snapshot.length);
@@ -97,7 +98,7 @@ final class SnapshotFileHead {
         return inner.array();
     }
 
-    /** A varint in exactly {@code size} bytes: the ones in front say that another follows, also if it adds nothing. */
+    /** Writes a varint in exactly {@code size} bytes, padding it with continuation bytes. */
     private static void putPadded(ByteBuffer target, long value, int size) {
         long rest = value;
         for (int i = 1; i < size; i++) {

@@ -9,11 +9,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Verifies a snapshot's file in one pass with a small buffer, whoever wrote it: fields in any order, numbers in any
- * number of bytes, unknown fields skipped.
+ * Verifies a snapshot file in one pass with a small buffer. It accepts any valid protobuf encoding, including reordered
+ * fields, padded varints and unknown fields.
  */
 final class SnapshotFileReader {
-    /** The file is not what was written, or no snapshot at all. */
+    /** Thrown if the file is corrupt or is not a snapshot. */
     static final class DamagedException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -24,10 +24,13 @@ final class SnapshotFileReader {
 
     private static final int BUFFER_BYTES = 64 << 10;
 
-    /** Ids of some 100,000 members. Metadata that claim more are damaged, and are not read into memory. */
+    /**
+     * The maximum size of a snapshot's metadata, enough for about 100,000 member IDs. Larger metadata is treated as
+     * damage and is not loaded.
+     */
     private static final int MAX_METADATA_BYTES = 1 << 20;
 
-    /** By how much the tenth byte of a number is shifted, of which only one bit is left. */
+    /** The shift for the tenth byte of a varint, which contributes only one bit. */
     private static final int LAST_SHIFT = 63;
 
     private static final int VARINT = 0;
@@ -67,12 +70,12 @@ final class SnapshotFileReader {
         return dataSize;
     }
 
-    /** The checksum of the data alone. */
+    /** Returns the checksum of the snapshot's data, excluding the metadata. */
     int dataChecksum() {
         return dataChecksum.value();
     }
 
-    /** Reads the whole file. Throws {@link DamagedException} if it is not sound. */
+    /** Reads the whole file, and throws {@link DamagedException} if it is corrupt. */
     void verify() throws IOException {
         long stated = 0;
         long actual = 0;
@@ -94,7 +97,7 @@ final class SnapshotFileReader {
         if (!found) {
             throw new DamagedException("it has " + size + " bytes and no snapshot in them");
         }
-        // Go refuses a checksum of 0, which is also what an unwritten one looks like; nobody writes it.
+        // Reject a checksum of 0, as etcd does. No writer produces it, and an unwritten checksum looks the same.
         if (stated != actual || stated == 0) {
             throw new DamagedException("its checksum is " + Long.toHexString(actual) + " and should be "
                     + (stated == 0 ? "anything but 0" : Long.toHexString(stated)));

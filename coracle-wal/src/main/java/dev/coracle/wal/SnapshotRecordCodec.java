@@ -11,8 +11,9 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.io.IOException;
 
 /**
- * The data of a snapshot record, etcd's walpb.Snapshot. Its fields are those of a snapshot's metadata in another order.
- * The configuration is absent in the first record of a log, as in Go, and in what etcd 3.4 wrote.
+ * The codec for the data of a snapshot record, etcd's {@code walpb.Snapshot}. It has the fields of the snapshot
+ * metadata in a different order. The configuration is absent in a log's first record, as in etcd, and in all records
+ * written by etcd 3.4.
  */
 final class SnapshotRecordCodec extends Codec<SnapshotMetadata> {
     static final SnapshotRecordCodec INSTANCE = new SnapshotRecordCodec();

@@ -9,9 +9,8 @@ import dev.coracle.raft.HardState;
 import java.io.IOException;
 
 /**
- * The data of a state record. No checksum covers a record's type, and the data of an entry read as a state would be one:
- * hence, unlike elsewhere, a field that a state does not have is refused, and so is a state of term 0, which nobody
- * saves.
+ * The codec for the data of a hard state record. No checksum covers a record's type, so a damaged type could make an
+ * entry pass as a hard state. This codec therefore rejects unknown fields, and also term 0, which is never saved.
  */
 final class StateRecordCodec extends Codec<HardState> {
     static final StateRecordCodec INSTANCE = new StateRecordCodec();

@@ -9,12 +9,11 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code <log>.synced} beside the log's directory: the newest {@link SyncedMark}. By it, opening tells what a
- * crash may have taken from what must be there.
+ * The file {@code <log>.synced} next to the log's directory, which stores the latest {@link SyncedMark}. When the log
+ * is opened, the mark distinguishes data that a crash may have lost from data that must be present.
  *
- * <p>It never lies: a mark is written only after the sync that it speaks of, so that an old one, which a crash may leave,
- * says less and nothing wrong. There are two places, a sector each, which are written in turn: a write that a crash cuts
- * short damages one and leaves the other.
+ * <p>A mark is written only after its sync, so an outdated mark understates what is durable but is never wrong. Marks
+ * alternate between two sectors, so that a torn write leaves the previous mark intact.
  */
 final class SyncedFile {
     private static final String SUFFIX = ".synced";
@@ -34,7 +33,7 @@ final class SyncedFile {
         return directory.resolveSibling(directory.getFileName() + SUFFIX);
     }
 
-    /** The newest mark of a log, or null if there is none that is sound. */
+    /** Returns a log's latest valid sync mark, or null if there is none. */
     static @Nullable SyncedMark read(Disk disk, Path directory) throws IOException {
         Path path = pathOf(directory);
         if (!disk.exists(path)) {
@@ -58,7 +57,7 @@ final class SyncedFile {
         }
     }
 
-    /** Forgets the marks of a log, durably: another one is about to be made in its place. */
+    /** Durably deletes a log's sync marks, before a new log is created in its place. */
     static void delete(Disk disk, Path directory) throws IOException {
         Path path = pathOf(directory);
         if (disk.exists(path)) {
@@ -67,7 +66,7 @@ final class SyncedFile {
         }
     }
 
-    /** Opens the file of a log, or creates it, and writes a mark. */
+    /** Opens or creates a log's mark file, and writes the given mark. */
     static SyncedFile begin(Disk disk, Path directory, SyncedMark mark) throws IOException {
         Path path = pathOf(directory);
         DiskFile file = disk.open(path, disk.exists(path) ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW);
@@ -75,7 +74,7 @@ final class SyncedFile {
         try {
             SyncedMark.Numbered newest = newest(file);
             if (newest == null) {
-                // Both at once, so that no later mark needs room.
+                // Allocate both sectors now, so that later marks need no disk space.
                 file.write(ByteBuffer.allocate(SECTORS * SECTOR_BYTES), 0);
             }
             SyncedFile synced = new SyncedFile(file, newest == null ? 0 : newest.generation());
@@ -90,7 +89,7 @@ final class SyncedFile {
         }
     }
 
-    /** Makes a mark durable. */
+    /** Writes a mark and syncs it. */
     void write(SyncedMark mark) throws IOException {
         generation++;
         mark.encode(generation, sector.clear());

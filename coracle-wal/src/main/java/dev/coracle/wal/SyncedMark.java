@@ -6,25 +6,25 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A place up to which a sync made the log durable, whatever is found there later.
+ * A sync mark: a position up to which the log is known to have been durable.
  *
- * @param segment the segment
- * @param offset the place in it, where a record ends
- * @param index the last index of the log there
- * @param term its term, or 0 if it was unknown
- * @param checksum the checksum of all data up to there, by which the segment is known again
- * @param closed whether nothing was written behind it by whoever left it: the log was closed there
+ * @param segment the segment that contains the position
+ * @param offset the offset in that segment, at the end of a record
+ * @param index the last log index at that position
+ * @param term the term of that index, or 0 if it was unknown
+ * @param checksum the running checksum at that position, which identifies the log
+ * @param closed whether the log was closed cleanly at that position, so that this process wrote nothing after it
  */
 record SyncedMark(SegmentName segment, long offset, long index, long term, int checksum, boolean closed) {
-    /** What an encoded one takes. */
+    /** The size of an encoded mark. */
     static final int BYTES = 7 * Long.BYTES + 3 * Integer.BYTES;
 
-    /** "CORSYNC1". */
+    /** The magic number that starts an encoded mark: "CORSYNC1" in ASCII. */
     private static final long MAGIC = 0x31434e5953524f43L;
 
     private static final int CLOSED = 1;
 
-    /** A mark as it was written, and how many were written before it. */
+    /** A stored mark with its generation number, which increases with each write. */
     record Numbered(long generation, SyncedMark mark) {}
 
     void encode(long generation, ByteBuffer target) {
@@ -37,7 +37,7 @@ record SyncedMark(SegmentName segment, long offset, long index, long term, int c
         target.putInt(Integer.reverseBytes(checksumOf(bytes)));
     }
 
-    /** The mark in {@link #BYTES} bytes, or null if it is not as it was written. */
+    /** Decodes a mark from {@link #BYTES} bytes, or returns null if it is corrupt. */
     static @Nullable Numbered decode(ByteBuffer source) {
         ByteBuffer bytes = source.slice(source.position(), BYTES).order(ByteOrder.LITTLE_ENDIAN);
         int own = bytes.getInt(BYTES - Integer.BYTES);

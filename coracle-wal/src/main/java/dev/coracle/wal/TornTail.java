@@ -3,15 +3,16 @@ package dev.coracle.wal;
 import java.nio.file.Path;
 
 /**
- * What a crash left behind the last whole record: part of a batch that was never synced, so nobody was promised it.
+ * The remains of an incomplete write after the log's last complete record, left by a crash. The data was never synced,
+ * and so was never acknowledged.
  *
- * @param file the segment
- * @param offset where the last whole record ends, in bytes
- * @param bytes how many bytes from there to the last one that is not zero
- * @param reason what is wrong there
+ * @param file the segment file
+ * @param offset the offset at which the last complete record ends
+ * @param bytes the number of bytes from that offset through the last non-zero byte
+ * @param reason why the data is not a valid record
  */
 public record TornTail(Path file, long offset, long bytes, String reason) {
-    /** File, offset, bytes and reason, for a report. */
+    /** Returns a description of this torn tail with its size, offset, file and reason. */
     @Override
     public String toString() {
         return bytes + " bytes at offset " + offset + " of " + file + " (" + reason + ")";

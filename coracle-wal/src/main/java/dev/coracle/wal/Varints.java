@@ -1,11 +1,12 @@
 package dev.coracle.wal;
 
 /**
- * Protobuf's numbers of variable length: seven bits a byte, the lowest first, and a mark on each byte but the last. As a
- * word, the first byte is the lowest, so that it can be stored at once.
+ * Encodes protobuf varints, which have seven bits per byte, least significant first, with a continuation bit on all but
+ * the last byte. The "word" methods pack a varint into a little-endian {@code long}, so that it can be stored with one
+ * write.
  */
 final class Varints {
-    /** What {@link #shortSize} and {@link #shortWord} take: less than this. */
+    /** The exclusive upper bound on the values that {@link #shortSize} and {@link #shortWord} accept. */
     static final int SHORT = 1 << 14;
 
     private static final int MARK = 0x80;
@@ -13,12 +14,12 @@ final class Varints {
 
     private Varints() {}
 
-    /** How many bytes a number takes: nine 64ths do what a division by seven does. */
+    /** Returns the encoded size of a value. Multiplying by 9/64 replaces a division by 7. */
     static int size(long value) {
         return (10 * Long.SIZE - 9 * Long.numberOfLeadingZeros(value | 1)) >>> 6;
     }
 
-    /** A number of at most eight bytes, of which it takes {@code size}. */
+    /** Returns the encoding of a value as a word, given its encoded {@code size} of at most eight bytes. */
     static long word(long value, int size) {
         long sevens = (value & 0xfffffffL) | (value & 0xfffffff0000000L) << 4;
         sevens = (sevens & 0x3fff00003fffL) | (sevens & 0xfffc0000fffc000L) << 2;
@@ -26,17 +27,17 @@ final class Varints {
         return sevens | (MARKS & ((1L << (Byte.SIZE * (size - 1))) - 1));
     }
 
-    /** The size of a short number. */
+    /** Returns the encoded size of a value below {@link #SHORT}. */
     static int shortSize(int value) {
         return value < MARK ? 1 : 2;
     }
 
-    /** A short number. */
+    /** Returns the encoding of a value below {@link #SHORT} as a word. */
     static long shortWord(int value) {
         return value < MARK ? value : (value & 0x7f) | MARK | (value & 0x3f80) << 1;
     }
 
-    /** Stores any number, byte by byte. Returns where it ends. */
+    /** Writes any value byte by byte, and returns the end offset. */
     static int put(byte[] target, int offset, long value) {
         int at = offset;
         long rest = value;

@@ -24,28 +24,31 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a log holds, for people to look at: all entries that are on disk and still count, and what is known besides. Only
- * reads, takes no lock, and keeps no entries in memory: the log is read once to learn what counts, and again for the
- * entries.
+ * A read-only view of a write-ahead log for inspection tools: its current entries, hard state and snapshot. It takes no
+ * lock and keeps no entries in memory. The log is read once to determine which entries were overwritten, and again to
+ * return the entries.
  *
- * <p>Of a damaged log it shows what stands before the damage, which {@link #damage} tells. It does not decide whether a
- * node may use the log: {@link WalVerify} does.
+ * <p>For a damaged log, this class shows the contents before the damage, which {@link #damage} describes. Use
+ * {@link WalVerify} to decide whether a node can start with the log.
  */
 public final class WalContents implements Closeable {
-    /** Takes entries in the order of their indexes. */
+    /** Receives log entries in index order. */
     @FunctionalInterface
     public interface EntrySink {
-        /** One entry. */
+        /** Processes the next log entry. */
         void accept(Entry entry) throws IOException;
     }
 
-    /** How often a log is read that a node at work changes meanwhile. */
+    /** The maximum number of attempts to read a log that a running node is modifying. */
     static final int ATTEMPTS = 3;
 
     private final Disk disk;
     private final WalLocation location;
 
-    /** Open from the first reading to the last, so that both are of the same records, whatever is deleted meanwhile. */
+    /**
+     * The sync mark and the segments. The segments stay open, so that both passes see the same records even if files
+     * are deleted.
+     */
     private final @Nullable SyncedMark mark;
 
     private final List<Segment> segments;
@@ -61,7 +64,7 @@ public final class WalContents implements Closeable {
     private SnapshotMetadata snapshot = SnapshotMetadata.EMPTY;
     private long records;
 
-    /** The log's checksum behind the last of them: later readings must come to the same. */
+    /** The running checksum after the last record of the first pass, which later passes must reproduce. */
     private int checksum;
 
     private long first = 1;
@@ -71,7 +74,7 @@ public final class WalContents implements Closeable {
     /** The log as it was before a snapshot record that does not follow it and is not yet committed, or null. */
     private @Nullable Interrupted interrupted;
 
-    /** Where such a record stands, its index, and what the log was. */
+    /** The record number and index of an uncommitted snapshot, and the state of the log before it. */
     private record Interrupted(long record, long index, TreeMap<Long, Long> terms, long first, long last) {}
 
     private WalContents(Disk disk, WalLocation location) throws StorageException {
@@ -82,9 +85,9 @@ public final class WalContents implements Closeable {
     }
 
     /**
-     * Reads a log for the first time.
+     * Opens a log and scans it to determine its contents.
      *
-     * @throws StorageException if it cannot be read at all
+     * @throws StorageException if the log cannot be read at all
      */
     public static WalContents read(Disk disk, WalLocation location) throws StorageException {
         for (int attempt = 1; ; attempt++) {
@@ -105,56 +108,59 @@ public final class WalContents implements Closeable {
         }
     }
 
-    /** Tells whether a node has released one of the segments, and may have overwritten it. */
+    /** Checks whether a running node has released one of the segments, and may have overwritten it. */
     private boolean hasChanged() {
         return segments.stream().anyMatch(Segment::isGone);
     }
 
-    /** The last hard state. */
+    /** Returns the last hard state (term, vote and commit index) in the log. */
     public HardState hardState() {
         return state;
     }
 
-    /** The newest snapshot that is committed, recorded and sound; empty if there is none. */
+    /**
+     * Returns the metadata of the newest snapshot that is recorded, committed and undamaged, or empty metadata if there
+     * is none.
+     */
     public SnapshotMetadata snapshot() {
         return snapshot;
     }
 
-    /** The first index on disk; one above the last if there are no entries. */
+    /** Returns the index of the first entry on disk, or {@link #lastIndex} + 1 if there are no entries. */
     public long firstIndex() {
         return first;
     }
 
-    /** The last index. */
+    /** Returns the index of the last entry in the log. */
     public long lastIndex() {
         return last;
     }
 
-    /** The term at the last index; 0 if it is unknown. */
+    /** Returns the term of the last entry in the log, or 0 if it is unknown. */
     public long lastTerm() {
         return termAt(last);
     }
 
-    /** How many segments there are. */
+    /** Returns the number of segment files in the log. */
     public int segmentCount() {
         return segments.size();
     }
 
-    /** What there is to say besides: a torn tail, snapshots that are missing or damaged. */
+    /** Returns diagnostic messages, such as for a torn tail or for missing or damaged snapshots. */
     public List<String> notes() {
         return List.copyOf(notes);
     }
 
-    /** What is wrong with the log, if it is damaged. */
+    /** Returns a description of the log's damage, or an empty optional if it is undamaged. */
     public Optional<String> damage() {
         return Optional.ofNullable(damage);
     }
 
     /**
-     * Reads the entries from one index to another, both included.
+     * Passes the entries with indexes from {@code from} to {@code to}, inclusive, to the sink.
      *
-     * @throws StorageException if the log cannot be read any more
-     * @throws IOException whatever the sink throws
+     * @throws StorageException if the log can no longer be read
+     * @throws IOException if the sink throws it
      */
     public void entries(long from, long to, EntrySink sink) throws StorageException, IOException {
         ChainReader reader = reader();
@@ -183,7 +189,7 @@ public final class WalContents implements Closeable {
         return new IOException(location.log() + " was changed while it was being read; read it again");
     }
 
-    /** Goes on to a record that was there before; false if a node has taken it away. */
+    /** Advances to a record that the first pass saw. Returns false if a running node has removed it since. */
     private boolean hasNext(ChainReader reader) throws StorageException {
         try {
             return reader.next();
@@ -204,7 +210,7 @@ public final class WalContents implements Closeable {
         return new ChainReader(segments, WalOptions.DEFAULTS.maxBatchBytes(), mark);
     }
 
-    /** Opens all segments. It is used by every tool that reads what another process may be writing. */
+    /** Opens all segments for reading, and retries if a running node deletes one meanwhile. */
     static List<Segment> open(Disk disk, Path log) throws StorageException {
         for (int attempt = 1; ; attempt++) {
             try {
@@ -215,7 +221,7 @@ public final class WalContents implements Closeable {
                 }
                 return SegmentDirectory.open(disk, log, names);
             } catch (StorageException e) {
-                // A node at work deletes old segments.
+                // Retry if a file is missing, because a running node deletes old segments.
                 if (!(e.getCause() instanceof NoSuchFileException) || attempt == ATTEMPTS) {
                     throw e;
                 }
@@ -294,7 +300,9 @@ public final class WalContents implements Closeable {
         }
     }
 
-    /** One that the log does not lead to begins it anew, as {@link LogReplay} explains. */
+    /**
+     * Handles a snapshot record. A snapshot that matches no entry restarts the log, as described in {@link LogReplay}.
+     */
     private void onSnapshot(EntryId id, long record) {
         if (interrupted != null) {
             takeUp(interrupted);
@@ -320,7 +328,7 @@ public final class WalContents implements Closeable {
         interrupted = null;
     }
 
-    /** 0 if it is unknown. */
+    /** Returns the term at the given index, or 0 if it is unknown. */
     private long termAt(long index) {
         Map.Entry<Long, Long> term = terms.floorEntry(index);
         return term == null ? 0 : term.getValue();

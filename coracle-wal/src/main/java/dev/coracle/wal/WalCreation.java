@@ -12,7 +12,9 @@ import java.util.List;
 
 /** Creates an empty log. */
 final class WalCreation {
-    /** How much space the first segment takes: a node's first start would wait a third of a second for all of it. */
+    /**
+     * The space allocated for the first segment. Allocating a full segment would noticeably delay a node's first start.
+     */
     private static final int FIRST_BYTES = 1 << 20;
 
     private WalCreation() {}
@@ -32,14 +34,14 @@ final class WalCreation {
     }
 
     /**
-     * Writes the first segment under a temporary name and renames it, so that a log is there whole or not at all. The
-     * directory stays in its place, since it may be a link or a mount point.
+     * Creates a log atomically, by writing its first segment under a temporary name and renaming it. The directory
+     * itself is not renamed, because it may be a link or a mount point.
      */
     static void create(Disk disk, Path directory, WalOptions options) throws IOException, StorageException {
         deleteUnfinished(disk, directory);
         disk.createDurably(directory);
         Path path = directory.resolve(SegmentDirectory.UNPREPARED);
-        // The lock is held until the segment has its name, or another process could take it for an unfinished one.
+        // Hold the lock until the segment is renamed, so that another process does not treat it as an abandoned file.
         try (DiskFile file = disk.open(path, disk.exists(path) ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW)) {
             if (!file.tryLock() || holdsSegments(disk, directory)) {
                 throw Damage.inUse(directory);
@@ -59,7 +61,7 @@ final class WalCreation {
         }
     }
 
-    /** Deletes the directory beside the log in which etcd and older versions build one. */
+    /** Deletes the temporary sibling directory in which etcd and older Coracle versions create a new log. */
     private static void deleteUnfinished(Disk disk, Path directory) throws IOException, StorageException {
         Path building = directory.resolveSibling(directory.getFileName() + SegmentDirectory.TEMPORARY_SUFFIX);
         if (!disk.exists(building) || disk.attributes(building).kind() != Disk.Attributes.Kind.DIRECTORY) {

@@ -9,23 +9,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints a log as etcd 3.4.23's read-only reader sees it, from the newest snapshot's file on that can be read: what a
- * program around {@code snap.Load}, {@code wal.OpenForRead} and {@code ReadAll} prints in Go. Only reads, takes no lock,
- * and holds no more than a window of each file.
+ * Prints a write-ahead log exactly as etcd 3.4.23 would read it, starting from the newest readable snapshot. The output
+ * matches that of a Go program that calls {@code snap.Load}, {@code wal.OpenForRead} and {@code ReadAll}. This class
+ * only reads, takes no lock, and uses a fixed-size buffer per file.
  */
 public final class WalDump {
     private WalDump() {}
 
     /**
-     * Prints one log.
+     * Prints the contents of a log as etcd would read them.
      *
-     * @param disk where it is
-     * @param log the directory of its segments
-     * @param snapshots the directory of its snapshots, or null to read from index 0 on
-     * @param out gets the lines, in UTF-8; it is not closed
-     * @param notes gets what etcd would have written to its own log or the standard error
-     * @return sound if etcd finds no error
-     * @throws IOException if the lines cannot be written, or the log changed while it was being read
+     * @param disk the file system
+     * @param log the directory of the log's segments
+     * @param snapshots the directory of the log's snapshots, or null to read from index 0
+     * @param out receives the output in UTF-8, and is not closed
+     * @param notes receives the messages that etcd would write to its own log or to standard error
+     * @return {@link WalVerdict#SOUND} if etcd would find no error
+     * @throws IOException if the output cannot be written, or the log changed while it was being read
      */
     public static WalVerdict print(
             Disk disk, Path log, @Nullable Path snapshots, OutputStream out, Consumer<String> notes)

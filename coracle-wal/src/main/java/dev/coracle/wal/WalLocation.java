@@ -12,29 +12,29 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a log and its snapshots are, as the layouts in use have it:
+ * The locations of a write-ahead log and its snapshots. These directory layouts are recognized:
  *
  * <pre>
- *   DIR/wal          DIR/snap            a node of this project
- *   DIR/member/wal   DIR/member/snap     a member of etcd
+ *   DIR/wal          DIR/snap            a Coracle node
+ *   DIR/member/wal   DIR/member/snap     an etcd member
  *   DIR              DIR-snap            raftexample, or DIR is the log itself and snap is beside or in it
  * </pre>
  *
- * @param directory what was asked for
+ * @param directory the directory that was searched
  * @param log the directory of the segments
- * @param snapshots where the snapshots are, or would be
- * @param hasSnapshots whether that is there
+ * @param snapshots the directory of the snapshots, which may not exist
+ * @param hasSnapshots whether the snapshot directory exists
  */
 public record WalLocation(Path directory, Path log, Path snapshots, boolean hasSnapshots) {
     private static final String LOG = "wal";
     private static final String SNAPSHOTS = "snap";
 
     /**
-     * Looks for a log in a directory.
+     * Searches a directory for a write-ahead log.
      *
-     * @param snapshots where its snapshots are, or null to look for them too
-     * @return empty if there is none
-     * @throws IOException if the system does not let it look
+     * @param snapshots the snapshot directory, or null to search for it too
+     * @return the log's location, or an empty optional if the directory contains no log
+     * @throws IOException if the directory cannot be read
      */
     public static Optional<WalLocation> find(Disk disk, Path directory, @Nullable Path snapshots) throws IOException {
         List<String> names;
@@ -47,7 +47,7 @@ public record WalLocation(Path directory, Path log, Path snapshots, boolean hasS
         candidates.add(directory);
         for (Path below : List.of(Path.of(LOG), Path.of("member", LOG))) {
             if (names.contains(below.getName(0).toString())) {
-                // A link to a volume that is not mounted must not pass for a directory without a log.
+                // Fail on a link to an unmounted volume, instead of reporting that there is no log.
                 disk.realPath(directory.resolve(below.getName(0)));
                 candidates.add(directory.resolve(below));
             }
@@ -60,12 +60,15 @@ public record WalLocation(Path directory, Path log, Path snapshots, boolean hasS
         return Optional.empty();
     }
 
-    /** Whether the log is a part of the directory and not the directory itself. */
+    /**
+     * Returns true if the searched directory is a data directory that contains the log, rather than the log directory
+     * itself.
+     */
     public boolean isDataDirectory() {
         return !log.equals(directory);
     }
 
-    /** Says in one line what was found. */
+    /** Returns a one-line description of the log and snapshot locations. */
     public String describe() {
         return "log " + log + ", " + (hasSnapshots ? "snapshots " + snapshots : "no snapshots (" + snapshots + ")");
     }
@@ -85,7 +88,7 @@ public record WalLocation(Path directory, Path log, Path snapshots, boolean hasS
         return new WalLocation(directory, log, sibling, false);
     }
 
-    /** The last name of a path, also of one that ends in dots. */
+    /** Returns the last element of a path, after resolving "." and "..". */
     static String name(Path path) {
         Path name = path.toAbsolutePath().normalize().getFileName();
         return name == null ? "" : name.toString();

@@ -25,38 +25,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log in etcd's files: a directory of segments named {@code sequence-index.wal}, each a chain of records. Holds one
- * group, as the format does.
+ * A write-ahead log for one Raft group in etcd's file format: a directory of segment files named
+ * {@code sequence-index.wal}, each containing checksummed records.
  *
- * <p>Opening reads everything and refuses, with a {@link StorageException} that says where and what to do, whatever may
- * have been promised and is not there: damage before the last known sync (see {@link SyncedFile}) or in a segment that is
- * not the last, damage further before sound records than one batch reaches, an end below the commit index, a missing
- * segment, records that make no log. Damage behind all that is a torn tail, what a crash leaves of a batch that was never
- * synced: it is copied to {@code <segment>.broken}, cut off and reported ({@link #tornTail}).
+ * <p>Opening reads the whole log, and throws a {@link StorageException} if acknowledged data may be missing. That
+ * covers damage before the last known sync or in any but the last segment, damage that valid records follow by more
+ * than one batch, a log that ends below the commit index, a missing segment, and inconsistent records. Any other damage
+ * is a torn tail left by a crash. It is copied to {@code <segment>.broken}, truncated, and reported by
+ * {@link #tornTail}.
  *
- * <p>The first failure of a write, a sync or a cut is final: every later call throws it again, and nothing is tried a
- * second time, because a system that failed to write a page may forget that it did.
+ * <p>The first failure of a write, sync or segment switch is permanent, and every later call rethrows it. Nothing is
+ * retried, because the operating system may discard a page that it failed to write. A full disk is not a failure if the
+ * caller reserves space with {@link #makeRoom} before writing.
  *
- * <p>A full disk is not a failure while somebody asks before he writes ({@link #makeRoom}): space is taken before it is
- * needed.
- *
- * <p>A hard state in which only the commit index is new is written by {@link #sync}, but does not make it wait for the
- * disk: the commit index is only a head start (Figure 2 counts it as volatile), and a crash of the process alone does
- * not lose it. The first one that commits a snapshot does wait, as the snapshot counts from then on.
+ * <p>If only the commit index has changed, {@link #sync} writes the hard state without waiting for the disk. Raft
+ * treats the commit index as volatile (Figure 2), and it survives a crash of the process alone. The exception is the
+ * first hard state that commits a snapshot, because that makes the snapshot take effect.
  */
 public final class WalLogStore implements LogStore {
     private static final Logger LOG = LoggerFactory.getLogger(WalLogStore.class);
 
-    /** What the copy of a segment whose tail is cut ends with, and a snapshot that is damaged. */
+    /** The suffix for a damaged snapshot, and for the copy of a segment whose torn tail was truncated. */
     static final String BROKEN_SUFFIX = ".broken";
 
-    /** How long a removed log may be written and acknowledged: looking takes a tenth of a short sync. */
+    /**
+     * The interval between checks that the current segment has not been deleted, and so the longest time that writes to
+     * a deleted log can be acknowledged. A check costs about a tenth of a short sync.
+     */
     static final long PLACE_NANOS = 10_000_000;
 
-    /** What must stay free on the disk when a segment grows beyond the space that was taken for it. */
+    /** The disk space that must remain free when a segment grows beyond its preallocated size. */
     static final int GROWTH_RESERVE_BYTES = 64 << 10;
 
-    /** What the head of a segment takes at most: a checksum, the metadata, a state. */
+    /** An upper bound on the size of a segment header: its checksum, metadata and hard state records. */
     private static final int LARGEST_HEAD_BYTES = 1024;
 
     private final Disk disk;
@@ -69,7 +70,7 @@ public final class WalLogStore implements LogStore {
     private final EntryIndex places;
     private final List<EntryId> retainedTerms;
 
-    /** The segments that may be needed, oldest first. */
+    /** The segments that may still be needed, oldest first. */
     private final ArrayDeque<Segment> segments;
 
     private final AtomicLong syncs = new AtomicLong();
@@ -78,29 +79,29 @@ public final class WalLogStore implements LogStore {
     private long lastIndex;
     private long lastTerm;
 
-    /** The newest snapshot record, and the newest of those that are durable. */
+    /** The index of the newest snapshot record, and below it the index of the newest durable one. */
     private long snapshotIndex;
 
     private long durableSnapshotIndex;
     private long durableCommit;
 
-    /** The length of the segment at hand when it was opened or prepared; 0 if it was made on the spot. */
+    /** The length of the current segment when it was opened or preallocated, or 0 if it was created on demand. */
     private long preparedBytes;
 
     /**
-     * Up to where the segment at hand certainly has its space, because this process has written there. A file's length
-     * does not prove that: a segment that was made on the spot has a hole, and so may a copy of any segment.
+     * The offset up to which the current segment's disk space is certainly allocated, because this process has written
+     * there. The file's length does not prove that, because the file may be sparse.
      */
     private long reservedBytes;
 
     private boolean waitsForRoom;
 
-    /** Up to where the segment at hand is durable, and whether what follows must be before anybody is told. */
+    /** The offset up to which the current segment is durable. */
     private long syncedOffset;
 
     private long syncedRecords;
 
-    /** When the segment at hand was last seen in its place. */
+    /** The time of the last check that the current segment still exists under its name. */
     private long placeSeenNanos;
 
     private boolean mustSync;
@@ -143,22 +144,24 @@ public final class WalLogStore implements LogStore {
     }
 
     /**
-     * Opens a log, or creates it if its directory is empty or missing. It is locked until it is closed.
+     * Opens a log, or creates one if its directory is empty or missing. The log stays locked until it is closed.
      *
-     * @param disk where it is
-     * @param directory its segments, and nothing else; may be a symbolic link or a mount point
-     * @param snapshots the snapshots that its records speak of. What is damaged there is renamed to {@code .broken} if
-     *     the log would need it, and what unfinished ones left is deleted.
-     * @param options how it is written
-     * @throws StorageException if it is in use, if the system refuses something, or if anything that may have been
-     *     promised is not there
+     * @param disk the file system
+     * @param directory the directory that contains only the log's segments; it may be a symbolic link or a mount point
+     * @param snapshots the snapshots that the log refers to. Damaged snapshots that the log would need are renamed to
+     *     {@code .broken}, and unfinished ones are deleted
+     * @param options the log's configuration
+     * @throws StorageException if the log is in use, an I/O operation fails, or acknowledged data may be missing
      */
     public static WalLogStore open(Disk disk, Path directory, FileSnapshotStore snapshots, WalOptions options)
             throws StorageException {
         return WalOpening.open(disk, directory, snapshots, options);
     }
 
-    /** Durably records the recovered snapshot again, behind one whose reception was interrupted. A failure ends housekeeping. */
+    /**
+     * Durably writes the recovered snapshot's record again, to supersede an uncommitted snapshot at the end of the log.
+     * A failure stops housekeeping.
+     */
     void repeatSnapshot(SnapshotMetadata snapshot) throws IOException {
         boolean done = false;
         try {
@@ -172,12 +175,12 @@ public final class WalLogStore implements LogStore {
         }
     }
 
-    /** What was cut off when the log was opened. */
+    /** Returns the torn tail that was truncated when this log was opened, or an empty optional if there was none. */
     public Optional<TornTail> tornTail() {
         return Optional.ofNullable(tornTail);
     }
 
-    /** The metadata at the head of each segment. */
+    /** Returns the application-defined metadata that is stored in each segment's header, if any. */
     public Optional<Bytes> metadata() {
         return Optional.ofNullable(metadata);
     }
@@ -204,7 +207,7 @@ public final class WalLogStore implements LogStore {
             return places.read(low, high, maxSize);
         } catch (IOException e) {
             if (!places.reaches(low)) {
-                // Its segment was released and is closed.
+                // The entry's segment was released and closed during the read.
                 return List.of();
             }
             throw Damage.failed("read", directory, e);
@@ -220,10 +223,10 @@ public final class WalLogStore implements LogStore {
     /**
      * {@inheritDoc}
      *
-     * <p>If a batch would become longer than {@link WalOptions#maxBatchBytes}, what there is of it is synced first.
+     * <p>If the unsynced data would exceed {@link WalOptions#maxBatchBytes}, the data written so far is synced first.
      *
-     * @throws IllegalArgumentException if an entry is longer than {@link #maxEntryBytes}, or if the group is not this one;
-     *     nothing is written
+     * @throws IllegalArgumentException if an entry is longer than {@link #maxEntryBytes}, or the group is not this
+     *     log's; nothing is written in that case
      */
     @Override
     public void append(long group, HardState hardState, List<Entry> entries) throws StorageException {
@@ -247,7 +250,7 @@ public final class WalLogStore implements LogStore {
                 byte[] data = StateRecordCodec.INSTANCE.encode(hardState);
                 keepWithinBatch(RecordWriter.OVERHEAD_BYTES + data.length);
                 writer.write(RecordType.STATE, data);
-                // A received snapshot is there once a durable state commits it, so that state cannot wait.
+                // Sync a hard state that commits a received snapshot, because only that makes the snapshot take effect.
                 mustSync |= hardState.term() != state.term()
                         || hardState.vote() != state.vote()
                         || (durableCommit < snapshotIndex && hardState.commit() >= snapshotIndex);
@@ -306,8 +309,8 @@ public final class WalLogStore implements LogStore {
     /**
      * {@inheritDoc}
      *
-     * <p>There is room in the space that was taken for the segment at hand, in what can still be taken, or in
-     * the next segment if that is prepared.
+     * <p>This implementation uses the current segment's preallocated space, allocates more if possible, or switches to
+     * the next segment if that has been prepared.
      */
     @Override
     public boolean makeRoom(long group, long bytes) throws StorageException {
@@ -335,8 +338,8 @@ public final class WalLogStore implements LogStore {
     }
 
     /**
-     * Takes the space for the next bytes by writing zeros, since others may take what is merely free. The zeros end with the
-     * records' last page and are mostly overwritten before the next sync, so they add hardly any work for the disk.
+     * Reserves disk space for the next bytes by writing zeros, because another process could take space that is merely
+     * free. The zeros are mostly overwritten before the next sync, so they add little disk I/O.
      */
     private boolean reserve(long bytes) throws IOException {
         DiskFile file = segments.getLast().file();
@@ -357,7 +360,8 @@ public final class WalLogStore implements LogStore {
             if (!isLackOfSpace(e)) {
                 throw e;
             } else if (writer.flushedOffset() > syncedOffset) {
-                // On NFS the error may be that of those records, and their sync would not report it again.
+                // Treat this as fatal. On NFS, the error may belong to the unsynced records, and their sync would not
+                // report it again.
                 throw new IOException("the disk got full while records were not synced (" + e.getMessage() + ")", e);
             }
             return false;
@@ -370,15 +374,18 @@ public final class WalLogStore implements LogStore {
         return disk.usableSpace(directory) - GROWTH_RESERVE_BYTES >= bytes;
     }
 
-    /** Neither sign suffices alone: the text may be translated, and the disk may have room again by now. */
+    /**
+     * Checks whether an error was caused by a full disk. Both the message and the free space are examined, because the
+     * message may be localized and space may have been freed since.
+     */
     private boolean isLackOfSpace(IOException e) throws IOException {
         return saysNoSpace(e) || !hasFree(0);
     }
 
-    /** Java reports no error numbers. */
+    /** Checks whether an exception's message reports a full disk. Java does not expose the error number. */
     private static boolean saysNoSpace(IOException e) {
         String text = String.valueOf(e.getMessage());
-        // The second is what Windows says.
+        // The second message is the one that Windows uses.
         return text.contains("No space left") || text.contains("not enough space on the disk");
     }
 
@@ -397,7 +404,10 @@ public final class WalLogStore implements LogStore {
         }
     }
 
-    /** What {@link WalOptions#maxBatchBytes} leaves for data and context. */
+    /**
+     * Returns the maximum size of an entry's data and context, which is {@link WalOptions#maxBatchBytes} minus the
+     * record overhead.
+     */
     @Override
     public int maxEntryBytes() {
         return options.maxBatchBytes() - RecordWriter.ENTRY_OVERHEAD_BYTES;
@@ -413,7 +423,8 @@ public final class WalLogStore implements LogStore {
                 index,
                 durableSnapshotIndex,
                 durableCommit);
-        // The snapshot's record stands in the segment before the first one that is named at or above it, or behind.
+        // Keep the segment before the first one whose name is at or above the index, because it may contain the
+        // snapshot's record.
         int keepFrom = -1;
         int position = 0;
         for (Segment segment : segments) {
@@ -427,7 +438,7 @@ public final class WalLogStore implements LogStore {
         for (int i = 0; i < count; i++) {
             superfluous.add(segments.removeFirst());
         }
-        // First, so that whoever finds one of them closed finds here why.
+        // Update the index first, so that a reader that finds a segment closed can see that it was released.
         places.removeBefore(segments.getFirst());
         superfluous.forEach(housekeeping::delete);
     }
@@ -457,7 +468,7 @@ public final class WalLogStore implements LogStore {
         return housekeeping;
     }
 
-    /** Makes everything durable, unless something failed before, and gives up the locks. */
+    /** Syncs all data, unless the log has already failed, and releases the file locks. */
     @Override
     public void close() throws StorageException {
         if (closed) {
@@ -496,7 +507,10 @@ public final class WalLogStore implements LogStore {
         Check.that(!closed, "the log was closed");
     }
 
-    /** Nothing is written that opening would refuse. Returns the most bytes that the entries' records take. */
+    /**
+     * Checks that the entries continue the log, so that nothing is written that opening would reject. Returns an upper
+     * bound on the size of their records.
+     */
     private long requireContinuation(List<Entry> entries) {
         long total = 0;
         long previousIndex = lastIndex;
@@ -538,13 +552,16 @@ public final class WalLogStore implements LogStore {
         }
     }
 
-    /** The place at hand, up to where all is durable. */
+    /** Returns a sync mark for the current position, up to which everything must be durable. */
     private SyncedMark mark(boolean atTheEnd) {
         return new SyncedMark(
                 segments.getLast().name(), writer.offset(), lastIndex, lastTerm, writer.checksum(), atTheEnd);
     }
 
-    /** Keeps what is between two syncs within the limit by which opening tells a torn tail from corruption. */
+    /**
+     * Syncs first if the next bytes would exceed the batch limit. Opening relies on that limit to distinguish a torn
+     * tail from corruption.
+     */
     private void keepWithinBatch(long bytes) throws IOException {
         if (writer.offset() - syncedOffset + bytes > options.maxBatchBytes()) {
             syncAll();
@@ -571,12 +588,12 @@ public final class WalLogStore implements LogStore {
     }
 
     /**
-     * Makes sure, at the latest {@link #PLACE_NANOS} after the last time, that what was synced can be found: of a file that
-     * somebody has removed nothing fails.
+     * Checks at most every {@link #PLACE_NANOS} that the segment has not been deleted, because writes and syncs to a
+     * deleted file still succeed.
      */
     private void requirePlace(Segment segment) throws IOException {
         long now = options.clock().nanoTime();
-        // By a clock that stands still, as the default one does, it is always time.
+        // With a clock that never advances, such as the default one, check every time.
         if (now == placeSeenNanos || now - placeSeenNanos >= PLACE_NANOS) {
             placeSeenNanos = now;
             if (segment.isGone()) {
@@ -585,7 +602,7 @@ public final class WalLogStore implements LogStore {
         }
     }
 
-    /** Makes durable what was written, all of which the file at hand has. */
+    /** Syncs the current segment's file, to which all records must have been flushed. */
     private void syncFile(DiskFile file) throws IOException {
         long begin = options.clock().nanoTime();
         file.sync();
@@ -596,16 +613,16 @@ public final class WalLogStore implements LogStore {
         syncedRecords = writer.records();
     }
 
-    /** Begins the next segment. Everything in this one is durable. */
+    /** Switches to the next segment. The current segment must be fully synced. */
     private void cut() throws IOException {
         long begin = options.clock().nanoTime();
         Housekeeping.Spare spare = housekeeping.take();
         if (spare == null) {
-            // A long write is synced in parts, and its rest was promised room.
+            // A large write is synced in parts, so carry over the space that was reserved for its remainder.
             long needed = LARGEST_HEAD_BYTES + Math.max(0, reservedBytes - syncedOffset);
             spare = createUnprepared(needed);
             if (spare == null) {
-                // This segment grows instead, while hasSpace() holds new proposals back.
+                // Keep growing the current segment, while hasSpace() holds back new proposals.
                 return;
             }
             preparedBytes = 0;
@@ -629,7 +646,10 @@ public final class WalLogStore implements LogStore {
         }
     }
 
-    /** Makes a segment that has its length, but space for the needed bytes alone: more would take too long. Null without room. */
+    /**
+     * Creates a sparse segment on demand, allocating only the needed bytes because more would take too long. Returns
+     * null if the disk is full.
+     */
     private Housekeeping.@Nullable Spare createUnprepared(long needed) throws IOException {
         if (disk.usableSpace(directory) < options.segmentBytes()) {
             return null;
@@ -653,7 +673,10 @@ public final class WalLogStore implements LogStore {
         }
     }
 
-    /** Returns false, and stays in the old segment, if the disk has no room for the new one's name. */
+    /**
+     * Makes the spare file the current segment. Returns false, and keeps the old segment, if the disk has no space for
+     * the rename.
+     */
     private boolean moveTo(Housekeeping.Spare spare) throws IOException {
         Segment full = segments.getLast();
         long end = syncedOffset;
@@ -667,7 +690,8 @@ public final class WalLogStore implements LogStore {
         writer.writeChecksum();
         writer.write(RecordType.METADATA, arrayOrNull(metadata));
         if (!state.isEmpty()) {
-            // Always, also if this process stored none: the segments that hold it may be purged.
+            // Always repeat the hard state, even if it has not changed, because the segments that contain it may be
+            // deleted.
             writer.write(RecordType.STATE, StateRecordCodec.INSTANCE.encode(state));
         }
         writer.flush();
@@ -677,7 +701,7 @@ public final class WalLogStore implements LogStore {
         try {
             disk.rename(spare.path(), path);
         } catch (IOException e) {
-            // After an I/O error, POSIX leaves open whether the file was renamed.
+            // Any other error is fatal, because POSIX leaves open whether the file was renamed.
             if (!saysNoSpace(e)) {
                 throw e;
             }
@@ -716,7 +740,7 @@ public final class WalLogStore implements LogStore {
         }
     }
 
-    /** A bug, or no memory, in the middle of a record: nothing may be written behind it. */
+    /** Fails the log permanently after a bug or an out-of-memory error left a record half written. */
     private void poisonHalfWritten(Throwable cause) {
         failure = new StorageException(
                 "a record of " + segments.getLast().path() + " was written by half: " + cause + ". Start again", cause);

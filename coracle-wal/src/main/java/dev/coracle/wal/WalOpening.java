@@ -13,14 +13,14 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens a log: reads all of it, refuses what is damaged, cuts a torn tail, and makes the rest durable. */
+/** Opens a log: reads all records, rejects corruption, truncates a torn tail, and makes the rest durable. */
 final class WalOpening {
     private static final Logger LOG = LoggerFactory.getLogger(WalLogStore.class);
     private static final int COPY_BYTES = 1 << 20;
 
     private WalOpening() {}
 
-    /** See {@link WalLogStore#open}. */
+    /** Implements {@link WalLogStore#open}. */
     static WalLogStore open(Disk disk, Path directory, FileSnapshotStore snapshots, WalOptions options)
             throws StorageException {
         List<Segment> segments;
@@ -61,7 +61,7 @@ final class WalOpening {
         List<EntryId> damagedSnapshots = new ArrayList<>();
         LogStore.Recovered recovered = replay.recover(snapshots, damagedSnapshots);
 
-        // Only now that nothing is refused any more may anything be changed.
+        // Modify files only now that all checks have passed.
         SegmentDirectory.deleteTemporaries(disk, directory);
         snapshots.deleteTemporaries();
         for (EntryId damaged : damagedSnapshots) {
@@ -80,8 +80,8 @@ final class WalOpening {
         if (tail != null) {
             cutTail(disk, last, tail);
         }
-        // What was read may be in the system's cache only: if the process before died without the machine, and also if
-        // a sync of it failed, after which the system takes the pages for written. So they are written again.
+        // Rewrite the data after the last sync, because it may exist only in the page cache. That happens after a
+        // process crash, and after a failed sync, which marks the pages as clean.
         rewrite(last.file(), own != null && own.segment().equals(last.name()) ? own.offset() : 0, records.end());
         last.file().sync();
         disk.syncDirectory(directory);
@@ -125,8 +125,8 @@ final class WalOpening {
             file.sync();
         }
         disk.syncDirectory(SegmentDirectory.parentOf(copy));
-        // Where the file is long enough for another length behind it the tail is overwritten, so that no space that was
-        // taken is given back.
+        // If the file extends past the torn tail, overwrite the tail with zeros instead of truncating, to keep the
+        // preallocated space.
         if (end <= last.file().size() - SegmentReader.LENGTH_BYTES) {
             SegmentDirectory.fillWithZeros(last.file(), tail.offset(), end);
         } else {

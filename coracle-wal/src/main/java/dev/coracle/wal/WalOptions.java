@@ -6,19 +6,19 @@ import dev.coracle.raft.Bytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a log is written. The defaults are etcd's where etcd has one.
+ * The configuration of a write-ahead log. The defaults match etcd's where etcd has an equivalent setting.
  *
- * @param group the only group whose log this is
- * @param segmentBytes a segment is closed after the sync that found it this long or longer; also the size in which
- *     segments are prepared, in bytes
- * @param maxBatchBytes the most that is written between two syncs, in bytes, and so also the largest record. Damage
- *     followed by sound records further on than this is corruption and not a torn tail, so whoever opens the log must
- *     not say less than who wrote it.
- * @param lowSpaceBytes {@link WalLogStore#hasSpace} is false while less is free on the disk, in bytes
- * @param metadata what stands at the head of each segment. Null for nothing at creation, and for whatever is there at
- *     opening; otherwise a log with other metadata is refused.
- * @param observer hears of syncs and segments
- * @param clock what the durations are measured by that the observer is told
+ * @param group the ID of the only group that the log stores
+ * @param segmentBytes the size at which segments are preallocated. The log switches to a new segment after a sync that
+ *     reaches this size
+ * @param maxBatchBytes the maximum number of bytes written between two syncs, which also limits the size of a record.
+ *     Damage that valid records follow by more than this is treated as corruption, so a log must not be opened with a
+ *     smaller value than it was written with
+ * @param lowSpaceBytes the free disk space below which {@link WalLogStore#hasSpace} returns false
+ * @param metadata the bytes to store in each segment's header. An existing log with different metadata is rejected.
+ *     Null stores nothing in a new log, and accepts any existing metadata
+ * @param observer is notified of syncs and segment operations
+ * @param clock measures the durations that are reported to the observer
  */
 public record WalOptions(
         long group,
@@ -30,11 +30,18 @@ public record WalOptions(
         Clock clock) {
     private static final int SMALLEST = 1024;
 
-    /** Group 0, segments of 64,000,000 bytes, batches of 16 MiB, low below 128 MiB, no metadata, no observer. */
+    /**
+     * The default options: group 0, segments of 64,000,000 bytes, batches of 16 MiB, a low-space threshold of 128 MiB,
+     * no metadata and no observer.
+     */
     public static final WalOptions DEFAULTS =
             new WalOptions(0, 64_000_000, 16 << 20, 128L << 20, null, StorageObserver.NONE, () -> 0);
 
-    /** Checks the numbers. */
+    /**
+     * Creates the options.
+     *
+     * @throws IllegalArgumentException if a size is out of range
+     */
     public WalOptions {
         if (segmentBytes < SMALLEST) {
             throw new IllegalArgumentException("segmentBytes " + segmentBytes + " must be at least " + SMALLEST);
@@ -51,32 +58,35 @@ public record WalOptions(
         }
     }
 
-    /** Returns a copy for another group. */
+    /** Returns a copy of these options with the given group ID. */
     public WalOptions withGroup(long value) {
         return new WalOptions(value, segmentBytes, maxBatchBytes, lowSpaceBytes, metadata, observer, clock);
     }
 
-    /** Returns a copy with segments of another size. */
+    /** Returns a copy of these options with the given segment size in bytes. */
     public WalOptions withSegmentBytes(long value) {
         return new WalOptions(group, value, maxBatchBytes, lowSpaceBytes, metadata, observer, clock);
     }
 
-    /** Returns a copy with another limit for batches. */
+    /** Returns a copy of these options with the given maximum number of bytes between two syncs. */
     public WalOptions withMaxBatchBytes(int value) {
         return new WalOptions(group, segmentBytes, value, lowSpaceBytes, metadata, observer, clock);
     }
 
-    /** Returns a copy with another watermark. */
+    /** Returns a copy of these options with the given threshold for low disk space, in bytes. */
     public WalOptions withLowSpaceBytes(long value) {
         return new WalOptions(group, segmentBytes, maxBatchBytes, value, metadata, observer, clock);
     }
 
-    /** Returns a copy with other metadata. */
+    /** Returns a copy of these options with the given segment header metadata. */
     public WalOptions withMetadata(@Nullable Bytes value) {
         return new WalOptions(group, segmentBytes, maxBatchBytes, lowSpaceBytes, value, observer, clock);
     }
 
-    /** Returns a copy with an observer of the log's operations, whose durations {@code time} measures. */
+    /**
+     * Returns a copy of these options with an observer of the log's operations, and the clock that measures their
+     * durations.
+     */
     public WalOptions withObserver(StorageObserver value, Clock time) {
         return new WalOptions(group, segmentBytes, maxBatchBytes, lowSpaceBytes, metadata, value, time);
     }

@@ -10,23 +10,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at a log without changing it, for tools and tests: the records one by one as they stand in the files.
+ * Reads the raw records of a write-ahead log in file order without modifying it, for tools and tests.
  *
- * <p>NB: not for a log that this process has open. Closing a second open file of a locked segment would drop the lock,
- * for which reason {@link dev.coracle.node.FileDisk} refuses to open one. The log of another process may be read while
- * that one writes it; its end then looks like a torn tail at times.
+ * <p>Do not use it on a log that this process has open: closing a second handle would release the segment's lock, so
+ * {@link dev.coracle.node.FileDisk} refuses to open one. Another process's log may be read while it is being written,
+ * in which case its end may look like a torn tail.
  */
 public final class WalReader {
     private WalReader() {}
 
     /**
-     * Reads all records in order.
+     * Passes all records of a log to the sink, in order.
      *
-     * @param disk where the log is
-     * @param directory the directory of its segments
-     * @param maxBatchBytes the limit of batches it was written with, see {@link WalOptions#maxBatchBytes}
-     * @param sink gets each record; of a damaged log those before the damage
-     * @return what stands behind the last record, if anything
+     * @param disk the file system
+     * @param directory the directory of the log's segments
+     * @param maxBatchBytes the {@link WalOptions#maxBatchBytes} with which the log was written
+     * @param sink receives each record; for a damaged log, each record before the damage
+     * @return the torn tail after the last record, if there is one
      * @throws StorageException if the log is corrupt or cannot be read
      */
     public static Optional<TornTail> read(Disk disk, Path directory, int maxBatchBytes, Consumer<WalRecord> sink)
@@ -34,7 +34,7 @@ public final class WalReader {
         List<SegmentName> names;
         @Nullable SyncedMark mark;
         try {
-            // Before the segments, which the process that has the log open may take further meanwhile.
+            // Read the mark before the segments, because another process may be extending the log.
             mark = SyncedFile.read(disk, directory);
             names = SegmentDirectory.names(disk, directory);
         } catch (IOException e) {

@@ -5,13 +5,13 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record of the log as it stands in its file.
+ * A raw record of the write-ahead log, with its position on disk.
  *
- * @param file the segment
- * @param offset where in the segment the record's length stands, in bytes
- * @param type what it holds
- * @param checksum the checksum of all data up to and with its own
- * @param data its data, or null if it has none
+ * @param file the segment file
+ * @param offset the offset of the record's length word in the segment
+ * @param type the record's type
+ * @param checksum the running checksum of all data up to and including this record's
+ * @param data the record's data, or null if it has none
  */
 public record WalRecord(
         Path file,

@@ -10,13 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Moves aside what a node has on its disk, so that it can join its cluster again as a new member. Nothing is deleted, and
- * directories stay where they are, with their owners and modes.
+ * Moves a node's data out of the way, so that the node can rejoin its cluster as a new member. Nothing is deleted, and
+ * directories keep their location, owner and permissions.
  */
 public final class WalRepair {
     private static final String LOCK = "lock";
 
-    /** What says which node a directory is, in one that a node of this project has. */
+    /** The name of the file that holds a Coracle node's identity. */
     private static final String IDENTITY = "cluster";
 
     /** The parts of a data directory that may be links or mount points. */
@@ -27,13 +27,13 @@ public final class WalRepair {
     private WalRepair() {}
 
     /**
-     * Moves everything into a new directory beside the one that was asked for, {@code NAME.wiped-1} or the next number
-     * that is free; into one within it, if it is a volume of its own. A part that is a link or a mount point stays, and its
-     * files are {@linkplain Directories#moveContents moved}.
+     * Moves all of a node's files into a new directory named {@code NAME.wiped-N}, with the first unused number. The
+     * new directory is created next to the data directory, or inside it if that is a separate volume. A subdirectory
+     * that is a link or a mount point stays, and only its files are {@linkplain Directories#moveContents moved}.
      *
-     * @return that directory
-     * @throws StorageException if somebody works with the log, or the system refuses something; what was moved until then
-     *     is in the new directory
+     * @return the new directory
+     * @throws StorageException if the log is in use or an I/O operation fails; files moved before the failure are in
+     *     the new directory
      */
     public static Path wipe(Disk disk, WalLocation location) throws StorageException {
         List<DiskFile> locks = new ArrayList<>();
@@ -52,7 +52,8 @@ public final class WalRepair {
                 segments = SegmentDirectory.lock(disk, location.log(), SegmentDirectory.names(disk, location.log()));
             }
             if (!locks.isEmpty()) {
-                // The directory's lock keeps members out, and Windows renames no directory that has open files.
+                // Close the segments, because Windows cannot rename a directory with open files. The directory's lock
+                // still keeps members out.
                 SegmentDirectory.closeAll(segments);
             }
             return moveAside(disk, location);
@@ -64,7 +65,10 @@ public final class WalRepair {
         }
     }
 
-    /** A node that lost its log and kept its name would vote a second time in terms in which it has voted. */
+    /**
+     * Refuses to wipe only the log of a data directory. A node that kept its identity without its log could vote twice
+     * in a term.
+     */
     private static void requireWhole(Disk disk, WalLocation location) throws IOException, StorageException {
         Path parent = SegmentDirectory.parentOf(location.log());
         boolean named = location.isDataDirectory();
@@ -82,7 +86,7 @@ public final class WalRepair {
     private static Path moveAside(Disk disk, WalLocation location) throws IOException {
         Path directory = location.directory();
         for (String part : PARTS) {
-            // Before anything is moved: the files on a volume that is not mounted would come back.
+            // Check for unmounted volumes before moving anything, because their files would reappear later.
             disk.realPath(directory.resolve(part));
         }
         Path target = newTarget(disk, directory);
@@ -94,7 +98,8 @@ public final class WalRepair {
                 Path snapshots = target.resolve(WalLocation.name(location.snapshots()));
                 Directories.moveContents(disk, location.snapshots(), snapshots, suffix);
             }
-            // The segments go last: with them there it is still a log, and moving can be tried again.
+            // Move the segments last. As long as they remain, the directory is recognized as a log and the wipe can be
+            // retried.
             destination = target.resolve(WalLocation.name(location.log()));
             disk.createDirectories(destination);
         }
@@ -111,12 +116,18 @@ public final class WalRepair {
         return target;
     }
 
-    /** Another process may wait for the lock, which holds nothing. */
+    /**
+     * Checks whether a file must not be moved. That includes the lock file, which has no content and which another
+     * process may be waiting for.
+     */
     private static boolean stays(String name) {
         return name.equals(LOCK) || name.equals(Directories.LOST_AND_FOUND) || name.contains(SUFFIX);
     }
 
-    /** Creates a directory to which files can be renamed: the test is whether it can itself be renamed there. */
+    /**
+     * Creates the target directory on the same file system as the data, which is tested by renaming the new directory
+     * into place.
+     */
     private static Path newTarget(Disk disk, Path directory) throws IOException {
         Path absolute = directory.toAbsolutePath().normalize();
         for (int number = 1; ; number++) {

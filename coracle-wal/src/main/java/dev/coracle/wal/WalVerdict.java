@@ -1,15 +1,15 @@
 package dev.coracle.wal;
 
-/** What a tool finds, and what its process ends with. */
+/** The result of checking a write-ahead log with a tool, which also determines the tool's exit code. */
 public enum WalVerdict {
-    /** A log that a node would start with as it is, but for a torn tail. */
+    /** The log is healthy, apart from a possible torn tail, and a node would start with it. */
     SOUND,
-    /** A log that is damaged, or that could not be read, so that nothing says it is sound. */
+    /** The log is damaged, or could not be read. */
     DAMAGED,
-    /** No log. */
+    /** The directory contains no log. */
     NO_LOG;
 
-    /** The status of the process. */
+    /** Returns the process exit code for this result: 0 for a healthy log, 1 for a damaged log, and 2 for no log. */
     public int exitStatus() {
         return ordinal();
     }

@@ -12,19 +12,20 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks of a log what {@link WalLogStore#open} would: the same rules, and nothing written, renamed or locked. Whatever
- * happens to the log meanwhile, the answer is about what was there.
+ * Checks a write-ahead log by the same rules as {@link WalLogStore#open}, without writing, renaming or locking
+ * anything. A node may be using the log, and the result then describes the log as it was read.
  */
 public final class WalVerify {
     /**
-     * What was found.
+     * The result of verifying a log.
      *
-     * @param verdict the answer
-     * @param usable whether a node would start with it: also with a damaged snapshot, if it has the one before
-     * @param lines what there is to say, for people
+     * @param verdict whether the log is healthy, damaged or absent
+     * @param usable whether a node would start with the log. That can be true despite a damaged snapshot, if an older
+     *     snapshot can be used
+     * @param lines the human-readable findings
      */
     public record Report(WalVerdict verdict, boolean usable, List<String> lines) {
-        /** Copies the list. */
+        /** Creates a report with an unmodifiable copy of the lines. */
         public Report {
             lines = List.copyOf(lines);
         }
@@ -40,10 +41,10 @@ public final class WalVerify {
     }
 
     /**
-     * Verifies what is in a directory.
+     * Verifies the log and snapshots in a directory, and returns the findings.
      *
-     * @param directory a log, or a directory that has one
-     * @param snapshots where its snapshots are, or null to look for them
+     * @param directory a log directory, or a data directory that contains one
+     * @param snapshots the snapshot directory, or null to search for it
      */
     public static Report verify(Disk disk, Path directory, @Nullable Path snapshots) {
         try {
@@ -76,14 +77,14 @@ public final class WalVerify {
                     lines.add("damaged: " + e.getMessage());
                     return new Report(WalVerdict.DAMAGED, false, lines);
                 }
-                // A node at work has released a segment, and may have overwritten it.
+                // Retry, because a running node has released a segment and may have overwritten it.
             } finally {
                 SegmentDirectory.closeAll(segments);
             }
         }
     }
 
-    /** Nothing says that it is damaged, and nothing that it is not. */
+    /** Returns the report for a log that could not be read, and so may or may not be damaged. */
     private static Report unreadable(List<String> before, StorageException e) {
         List<String> all = new ArrayList<>(before);
         all.add("unreadable, so it may be sound or not: " + e.getMessage());
@@ -113,7 +114,7 @@ public final class WalVerify {
         return new Report(damagedSnapshots ? WalVerdict.DAMAGED : WalVerdict.SOUND, true, lines);
     }
 
-    /** Tells of each damaged snapshot, needed or not, and whether there was one. */
+    /** Reports every damaged snapshot, even if the log does not need it, and returns true if there was one. */
     private boolean verifySnapshots() throws StorageException {
         if (!location.hasSnapshots()) {
             return false;

@@ -1,10 +1,10 @@
 /**
- * The write-ahead log and the snapshots of a node, in etcd's files.
+ * A node's write-ahead log and snapshot storage, in etcd's file formats.
  *
- * <p>{@link dev.coracle.wal.WalLogStore} is the log: segments of checksummed records, each checksum covering all data
- * since the log was created. {@link dev.coracle.wal.FileSnapshotStore} is the directory of snapshots beside it, and
- * {@link dev.coracle.wal.WalReader} looks at a log that nobody is using. Go's etcd reads what is written here, and what
- * it wrote is read here, more strictly than etcd does: see {@link dev.coracle.wal.WalLogStore} for what is refused.
+ * <p>{@link dev.coracle.wal.WalLogStore} stores the log as segments of records with a running checksum.
+ * {@link dev.coracle.wal.FileSnapshotStore} stores the snapshots, and {@link dev.coracle.wal.WalReader} inspects a log
+ * without modifying it. etcd can read these files, and Coracle can read etcd's, although it validates them more
+ * strictly.
  */
 @NullMarked
 package dev.coracle.wal;

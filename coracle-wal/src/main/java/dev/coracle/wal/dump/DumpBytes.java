@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * The bytes of a file that is only read, through a window of fixed size: nothing that a file claims can make it take more
- * memory. A file that grows meanwhile is as long as it was when it was opened.
+ * Read-only random access to a file through a fixed-size buffer, so that a corrupt length cannot increase memory use.
+ * The file's size is fixed when it is opened.
  */
 final class DumpBytes implements Closeable {
     private static final int WINDOW_BYTES = 64 << 10;
@@ -22,7 +22,7 @@ final class DumpBytes implements Closeable {
     private long start;
     private int length;
 
-    /** Takes the file, which is closed with this. */
+    /** Wraps an open file, which is closed when this object is closed. */
     DumpBytes(Path path, DiskFile file) throws IOException {
         this.path = path;
         this.file = file;
@@ -37,13 +37,13 @@ final class DumpBytes implements Closeable {
         return size;
     }
 
-    /** The byte at a position before the end. */
+    /** Returns the byte at the given position, which must be within the file. */
     byte at(long position) throws IOException {
         int at = load(position);
         return window[at];
     }
 
-    /** Eight bytes, the lowest first. */
+    /** Reads a little-endian 64-bit value at the given position. */
     long littleEndian(long position) throws IOException {
         long value = 0;
         for (int i = Long.BYTES - 1; i >= 0; i--) {
@@ -52,7 +52,7 @@ final class DumpBytes implements Closeable {
         return value;
     }
 
-    /** Adds a range to a checksum. */
+    /** Adds the bytes in the range [from, to) to a checksum. */
     void checksum(long from, long to, RunningChecksum checksum) throws IOException {
         for (long position = from; position < to; ) {
             int at = load(position);
@@ -71,7 +71,7 @@ final class DumpBytes implements Closeable {
         return true;
     }
 
-    /** A copy of a range. */
+    /** Returns a copy of the bytes in the range [from, to). */
     byte[] copy(long from, long to) throws IOException {
         byte[] bytes = new byte[Math.toIntExact(to - from)];
         for (int copied = 0; copied < bytes.length; ) {
@@ -83,7 +83,7 @@ final class DumpBytes implements Closeable {
         return bytes;
     }
 
-    /** Gives the window back. It comes again with the next byte that is asked for. */
+    /** Frees the buffer, which the next read allocates again. */
     void release() {
         window = NONE;
         length = 0;
@@ -98,7 +98,7 @@ final class DumpBytes implements Closeable {
         return (int) Math.min(length - at, wanted);
     }
 
-    /** Brings the byte at a position into the window and returns where it is there. */
+    /** Loads the byte at a file position into the buffer, and returns its offset in the buffer. */
     private int load(long position) throws IOException {
         if (position < start || position >= start + length) {
             if (window.length == 0) {

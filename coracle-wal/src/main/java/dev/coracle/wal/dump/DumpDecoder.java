@@ -5,17 +5,20 @@ import dev.coracle.wal.record.RunningChecksum;
 import java.io.IOException;
 import java.util.List;
 
-/** Reads the records of consecutive segments as etcd 3.4.23's decoder does, with all that it lets pass. */
+/**
+ * Reads the records of consecutive segments exactly as etcd 3.4.23's decoder does, including the errors that it
+ * tolerates.
+ */
 final class DumpDecoder {
     private static final int LENGTH_BYTES = Long.BYTES;
     private static final long LENGTH_MASK = (1L << 56) - 1;
     private static final int PADDING_SHIFT = 56;
     private static final int PADDING_MASK = 7;
 
-    /** etcd 3.4 refuses records of this size, padding included, however they came to be. */
+    /** The record size, including padding, at which etcd 3.4 rejects a record. */
     private static final long MOST_BYTES = 10 << 20;
 
-    /** What a disk is assumed to write whole. */
+    /** The sector size, which etcd assumes that a disk writes atomically. */
     private static final int SECTOR_BYTES = 512;
 
     private final List<DumpBytes> segments;
@@ -29,12 +32,12 @@ final class DumpDecoder {
     private long dataFrom;
     private long dataTo;
 
-    /** Decodes from the first of the segments on, as if nothing stood before it. */
+    /** Creates a decoder that starts at the first segment, ignoring any earlier ones. */
     DumpDecoder(List<DumpBytes> segments) {
         this.segments = segments;
     }
 
-    /** Goes to the next record; false where etcd finds the end. */
+    /** Advances to the next record, and returns false where etcd would see the end of the log. */
     boolean next() throws IOException, EtcdReaderException {
         long length = nextLength();
         if (length == 0) {
@@ -63,22 +66,22 @@ final class DumpDecoder {
         return true;
     }
 
-    /** The number of the record's type. */
+    /** Returns the current record's type number. */
     long type() {
         return type;
     }
 
-    /** The checksum in the record. */
+    /** Returns the checksum stored in the current record. */
     int checksum() {
         return checksum;
     }
 
-    /** Whether the record has data, be they empty. */
+    /** Returns true if the current record has a data field, even an empty one. */
     boolean hasData() {
         return hasData;
     }
 
-    /** The bytes of the segment that the record is in. */
+    /** Returns the contents of the current record's segment. */
     DumpBytes bytes() {
         return segments.get(current);
     }
@@ -91,17 +94,17 @@ final class DumpDecoder {
         return dataTo;
     }
 
-    /** The checksum of all data so far. */
+    /** Returns the running checksum of all data read so far. */
     int running() {
         return running.value();
     }
 
-    /** Goes on with the chain that a checksum record tells. */
+    /** Continues the checksum chain from the value in a checksum record. */
     void startChain(int value) {
         running.start(value);
     }
 
-    /** The length at the next place that has one, in this segment or a later one; 0 if there is none. */
+    /** Reads the next record's length word, moving to a later segment if necessary. Returns 0 if there is none. */
     private long nextLength() throws IOException, EtcdReaderException {
         while (current < segments.size()) {
             long left = bytes().size() - position;
@@ -151,7 +154,10 @@ final class DumpDecoder {
         }
     }
 
-    /** In the last segment, a record with a sector that is all zeros was never written as a whole. */
+    /**
+     * Checks whether a record is torn by etcd's rule: it is in the last segment, and one of its sectors contains only
+     * zeros.
+     */
     private boolean isTorn(long from, long to) throws IOException {
         if (current < segments.size() - 1) {
             return false;

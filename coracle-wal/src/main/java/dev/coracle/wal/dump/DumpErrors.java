@@ -8,7 +8,7 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** What the system refuses, in the words of Go. */
+/** Formats I/O errors with the messages that Go would use. */
 final class DumpErrors {
     private DumpErrors() {}
 

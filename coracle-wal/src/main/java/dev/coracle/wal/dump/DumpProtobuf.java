@@ -3,8 +3,8 @@ package dev.coracle.wal.dump;
 import java.io.IOException;
 
 /**
- * Takes a message apart exactly as the code does that gogo/protobuf generated for etcd 3.4: it accepts what that accepts,
- * and refuses the rest in its words. The project's own codec is stricter, and says it differently.
+ * Parses a protobuf message exactly like etcd 3.4's generated gogo/protobuf code, with the same tolerance and error
+ * messages. Coracle's own codec is stricter, and has different messages.
  */
 final class DumpProtobuf {
     private static final int VARINT = 0;
@@ -27,7 +27,7 @@ final class DumpProtobuf {
     private long from;
     private long to;
 
-    /** A message of the given name in a range of bytes. */
+    /** Creates a parser for the named message type in the given range of bytes. */
     DumpProtobuf(DumpBytes bytes, String message, long start, long end) {
         this.bytes = bytes;
         this.message = message;
@@ -36,7 +36,7 @@ final class DumpProtobuf {
         this.at = start;
     }
 
-    /** Goes to the next field; false at the end. */
+    /** Advances to the next field, and returns false at the end of the message. */
     boolean next() throws IOException, EtcdReaderException {
         if (at >= end) {
             return false;
@@ -55,25 +55,25 @@ final class DumpProtobuf {
         return true;
     }
 
-    /** The number of the field. */
+    /** Returns the current field's number. */
     int number() {
         return number;
     }
 
-    /** Reads the field as a number. What does not fit 64 bits is dropped. */
+    /** Reads the current field as a varint, discarding any bits beyond 64. */
     long varint(String field) throws IOException, EtcdReaderException {
         requireType(VARINT, field);
         return rawVarint();
     }
 
-    /** Reads the field as bytes, which {@link #from} and {@link #to} tell then. */
+    /** Reads the current field as bytes, whose range is then available from {@link #from} and {@link #to}. */
     void bytes(String field) throws IOException, EtcdReaderException {
         requireType(BYTES, field);
         delimited();
         at = to;
     }
 
-    /** Reads the field as numbers: a single one, or a packed list of them. */
+    /** Reads the current field as either one varint or a packed list of varints. */
     void varints(String field, NumberSink sink) throws IOException, EtcdReaderException {
         if (wireType == VARINT) {
             sink.accept(rawVarint());
@@ -82,28 +82,28 @@ final class DumpProtobuf {
         requireType(wireType == BYTES ? BYTES : VARINT, field);
         delimited();
         long listEnd = to;
-        // The last one may reach beyond the list: only the message's end is checked.
+        // As in Go, the last varint may extend beyond the list, because only the message's end is checked.
         while (at < listEnd) {
             sink.accept(rawVarint());
         }
     }
 
-    /** Takes numbers. */
+    /** Receives the values of a repeated varint field. */
     interface NumberSink {
         void accept(long number);
     }
 
-    /** Where the bytes begin. */
+    /** Returns the start offset of the last bytes field. */
     long from() {
         return from;
     }
 
-    /** Where the bytes end. */
+    /** Returns the end offset of the last bytes field. */
     long to() {
         return to;
     }
 
-    /** Leaves out a field that the message does not know. */
+    /** Skips an unknown field. */
     void skip() throws IOException, EtcdReaderException {
         at = tagAt;
         int depth = 0;
@@ -126,8 +126,8 @@ final class DumpProtobuf {
 
     private void skipBytes(int depth) throws IOException, EtcdReaderException {
         long length = rawVarint();
-        // Where Go's addition overflows, the field alone is found negative; within a group, or only added to what
-        // stands before the field, it becomes an index that does not exist.
+        // Mimic Go's integer overflow. If the field's own size overflows, Go reports a negative length. If it overflows
+        // only inside a group or when added to the field's offset, Go fails with an index out of range.
         if (length < 0 || (depth == 0 && length > Long.MAX_VALUE - (at - tagAt))) {
             throw negativeLength();
         }

@@ -6,7 +6,7 @@ import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
-/** Bytes in double quotes, as the {@code %q} of Go 1.19 prints them. */
+/** Formats bytes as a quoted string, like {@code %q} in Go 1.19. */
 final class DumpQuote {
     private static final int LONGEST_CHARACTER = 4;
     private static final int DELETE = 0x7f;
@@ -54,7 +54,10 @@ final class DumpQuote {
         }
     }
 
-    /** Letters, marks, numbers, punctuation, symbols, and of the spaces the common one alone. */
+    /**
+     * Checks whether Go prints a character unescaped: letters, marks, numbers, punctuation, symbols and the ASCII
+     * space.
+     */
     private static boolean isPrintable(int character) {
         if (LaterCharacters.contains(character)) {
             return false;
@@ -72,7 +75,7 @@ final class DumpQuote {
         };
     }
 
-    /** How many bytes the character at a place has, 0 if they are none of UTF-8. */
+    /** Returns the length of the UTF-8 character at the given offset, or 0 if the bytes are not valid UTF-8. */
     private static int characterLength(byte[] bytes, int at) {
         CharBuffer characters = CharBuffer.allocate(2);
         CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();

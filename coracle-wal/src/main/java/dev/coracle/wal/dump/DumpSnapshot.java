@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A snapshot's file as etcd 3.4.23 reads it. Where etcd renames a damaged one, this only tells of it.
+ * A snapshot file as etcd 3.4.23 reads it. Unlike etcd, this class only reports a damaged file, and does not rename it.
  *
- * @param index the last index that it covers
- * @param term the term of that
- * @param voters the voters as listed
- * @param learners the learners as listed
- * @param dataBytes how many bytes of data it has
+ * @param index the last log index that the snapshot covers
+ * @param term the term of that index
+ * @param voters the IDs of the voters, in file order
+ * @param learners the IDs of the learners, in file order
+ * @param dataBytes the size of the snapshot's data
  */
 record DumpSnapshot(long index, long term, List<Long> voters, List<Long> learners, long dataBytes) {
     private static final String SUFFIX = ".snap";
@@ -27,10 +27,10 @@ record DumpSnapshot(long index, long term, List<Long> voters, List<Long> learner
     }
 
     /**
-     * The newest one that can be read.
+     * Returns the newest readable snapshot in a directory.
      *
-     * @param damaged is told of each newer one that cannot
-     * @throws EtcdReaderException if there is none
+     * @param damaged receives a message for each newer snapshot that cannot be read
+     * @throws EtcdReaderException if there is no readable snapshot
      */
     static DumpSnapshot newest(Disk disk, Path directory, Consumer<String> damaged) throws EtcdReaderException {
         List<String> names;
@@ -57,7 +57,7 @@ record DumpSnapshot(long index, long term, List<Long> voters, List<Long> learner
         throw EtcdReaderException.error("snap: no available snapshot");
     }
 
-    /** Reads one file. */
+    /** Parses one snapshot file. */
     private static final class Parser {
         private final DumpBytes bytes;
         private final List<Long> voters = new ArrayList<>();
@@ -130,7 +130,7 @@ record DumpSnapshot(long index, long term, List<Long> voters, List<Long> learner
             }
         }
 
-        /** Lists that come twice are one behind the other. */
+        /** Parses a configuration. If the field occurs more than once, its lists are concatenated. */
         private void onConfState(long from, long to) throws IOException, EtcdReaderException {
             DumpProtobuf in = new DumpProtobuf(bytes, "ConfState", from, to);
             while (in.next()) {

@@ -14,17 +14,15 @@ import java.util.StringJoiner;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Prints what etcd's reader returns for a log, as {@link dev.coracle.wal.WalDump} says.
- */
+/** Implements {@link dev.coracle.wal.WalDump}, which prints a log as etcd's reader returns it. */
 public final class EtcdDump {
-    /** How the log is to etcd. */
+    /** The result of reading a log as etcd would. */
     public enum Outcome {
-        /** It found no error. */
+        /** etcd would read the log without an error. */
         SOUND,
-        /** It found an error. */
+        /** etcd would report an error. */
         DAMAGED,
-        /** It found no log. */
+        /** etcd would find no log. */
         NO_LOG
     }
 
@@ -41,14 +39,14 @@ public final class EtcdDump {
     }
 
     /**
-     * Prints one log.
+     * Prints the contents of a log as etcd would read them.
      *
-     * @param disk where it is
-     * @param log the directory of its segments
-     * @param snapshots the directory of its snapshots, or null to read from index 0 on
-     * @param out gets the lines, in UTF-8; it is not closed
-     * @param notes gets what etcd would have written to its own log or the standard error
-     * @throws IOException if the lines cannot be written, or the log changed while it was being read
+     * @param disk the file system
+     * @param log the directory of the log's segments
+     * @param snapshots the directory of the log's snapshots, or null to read from index 0
+     * @param out receives the output in UTF-8, and is not closed
+     * @param notes receives the messages that etcd would write to its own log or to standard error
+     * @throws IOException if the output cannot be written, or the log changed while it was being read
      */
     public static Outcome print(Disk disk, Path log, @Nullable Path snapshots, OutputStream out, Consumer<String> notes)
             throws IOException {
@@ -60,7 +58,7 @@ public final class EtcdDump {
         }
     }
 
-    /** Tells whether etcd takes a file of this name for a segment of a log. */
+    /** Checks whether etcd would treat a file with this name as a log segment. */
     public static boolean isSegment(String fileName) {
         return EtcdReader.isSegment(fileName);
     }

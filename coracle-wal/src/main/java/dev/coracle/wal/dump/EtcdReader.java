@@ -18,38 +18,42 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a log as etcd 3.4.23 does when it only reads (OpenForRead and ReadAll), with the same result and the same errors.
- * That reader lets much pass which {@link WalLogStore#open} refuses: this one shows what Go would see, and decides
- * nothing.
+ * Reads a log like etcd 3.4.23's {@code OpenForRead} and {@code ReadAll}, with the same results and errors. etcd
+ * tolerates much that {@link WalLogStore#open} rejects, so this class only shows what etcd would see, and does not
+ * validate the log.
  *
- * <p>The log is read twice, first to learn how it ends, then for the entries, so that it is never held in memory.
+ * <p>The log is read twice so that it need not fit in memory: once to find the overwritten entries, and once to return
+ * the rest.
  */
 final class EtcdReader implements Closeable {
-    /** What Go's scanner takes for {@code %016x-%016x.wal}: fewer digits will do, and something may follow. */
+    /**
+     * The names that Go's scanner accepts for {@code %016x-%016x.wal}, which may have fewer digits and trailing
+     * characters.
+     */
     private static final Pattern NAME = Pattern.compile(
             "[\\h\\x0b\\f\\r\\x85]*(\\p{XDigit}{1,16})-[\\h\\x0b\\f\\r\\x85]*(\\p{XDigit}{1,16})\\.wal");
 
     private static final int HEX = 16;
     private static final String OUT_OF_RANGE = "wal: slice bounds out of range";
 
-    /** A segment's name as etcd takes it. */
+    /** A segment's file name, as parsed by etcd. */
     private record Name(String file, long sequence, long index) {}
 
     /**
-     * What ReadAll returns besides the entries.
+     * The values that etcd's {@code ReadAll} returns in addition to the entries.
      *
-     * @param metadata the metadata, empty if there are none
+     * @param metadata the log's metadata, or an empty array if there is none
      * @param state the last hard state
-     * @param error the error's text, or null
-     * @param entries how many entries there are
+     * @param error the error message, or null
+     * @param entries the number of entries
      */
     record Result(
             byte[] metadata, HardState state, @Nullable String error, long entries) {}
 
-    /** An entry that counts. Its data are a range of the bytes. */
+    /** A log entry that has not been overwritten. Its data is the range [from, to) of {@code bytes}. */
     record Found(long index, long term, int type, DumpBytes bytes, long from, long to) {}
 
-    /** Takes the entries in order. */
+    /** Receives the log's entries in order. */
     interface Sink {
         void accept(Found entry) throws IOException;
     }
@@ -58,10 +62,10 @@ final class EtcdReader implements Closeable {
     private final EntryId start;
     private final WalSurvivors survivors = new WalSurvivors();
 
-    /** How many records the first pass has read, counted from 1, and how many of the entries in them count. */
+    /** The number of records that the first pass has read. */
     private long records;
 
-    /** The checksum behind the last of them: the second pass must come to the same. */
+    /** The running checksum after the first pass, which the second pass must reproduce. */
     private int checksum;
 
     private long entries;
@@ -75,9 +79,9 @@ final class EtcdReader implements Closeable {
     }
 
     /**
-     * Opens the segments from a snapshot's on.
+     * Opens the segments from the one that contains the given snapshot.
      *
-     * @throws EtcdReaderException if etcd refuses to open it
+     * @throws EtcdReaderException if etcd would refuse to open the log
      */
     static EtcdReader open(Disk disk, Path directory, EntryId start) throws EtcdReaderException {
         List<DumpBytes> segments = new ArrayList<>();
@@ -100,15 +104,15 @@ final class EtcdReader implements Closeable {
         }
     }
 
-    /** Tells whether etcd would take a directory's file for a segment. */
+    /** Checks whether etcd would treat a file with this name as a segment. */
     static boolean isSegment(String file) {
         return parse(file) != null;
     }
 
     /**
-     * Reads to the end, once.
+     * Reads the whole log in the first pass. Call this only once.
      *
-     * @throws EtcdReaderException if etcd's program would end in a panic
+     * @throws EtcdReaderException if etcd would panic
      */
     Result readAll() throws EtcdReaderException {
         DumpDecoder decoder = new DumpDecoder(segments);
@@ -125,7 +129,7 @@ final class EtcdReader implements Closeable {
                 throw e;
             }
             if (e.kind() == EtcdReaderException.Kind.ERROR) {
-                // This one error leaves the state as it was so far, by an oversight of etcd's.
+                // For this one error, etcd returns the hard state read so far, apparently by oversight.
                 return failed(e.text(), e.text().equals(OUT_OF_RANGE) ? state : HardState.EMPTY);
             }
         }
@@ -133,7 +137,7 @@ final class EtcdReader implements Closeable {
         return new Result(known, state, matched ? null : "wal: snapshot not found", entries);
     }
 
-    /** Reads the entries that count, after {@link #readAll}. */
+    /** Passes the entries that were not overwritten to the sink. Call this after {@link #readAll}. */
     void entries(Sink sink) throws IOException {
         DumpDecoder decoder = new DumpDecoder(segments);
         survivors.rewind();
@@ -170,12 +174,15 @@ final class EtcdReader implements Closeable {
             try {
                 bytes.close();
             } catch (IOException e) {
-                // It was only read.
+                // Ignore the error, because the file was only read.
             }
         }
     }
 
-    /** After any error but a missing snapshot etcd returns nothing that it read. */
+    /**
+     * Returns an empty result with an error. etcd discards everything that it read, after any error except a missing
+     * snapshot.
+     */
     private Result failed(String error, HardState known) {
         records = 0;
         return new Result(new byte[0], known, error, 0);
@@ -201,7 +208,7 @@ final class EtcdReader implements Closeable {
     }
 
     private void onMetadata(DumpDecoder decoder) throws IOException, EtcdReaderException {
-        // Metadata without data count as not seen.
+        // etcd treats a metadata record without data as absent.
         byte[] found = decoder.hasData() ? decoder.bytes().copy(decoder.dataFrom(), decoder.dataTo()) : null;
         if (metadata != null && !Arrays.equals(metadata, found == null ? new byte[0] : found)) {
             throw EtcdReaderException.error("wal: conflicting metadata found");
@@ -297,7 +304,7 @@ final class EtcdReader implements Closeable {
         return new DumpProtobuf(decoder.bytes(), message, decoder.dataFrom(), decoder.dataTo());
     }
 
-    /** etcd's program takes for impossible that a record with the right checksum does not hold what it should. */
+    /** Creates the panic that etcd raises if a record with a valid checksum cannot be decoded. */
     private static EtcdReaderException panic(EtcdReaderException cause) {
         return EtcdReaderException.panic("unmarshal should never fail (" + cause.text() + ")");
     }
@@ -334,7 +341,10 @@ final class EtcdReader implements Closeable {
                 : null;
     }
 
-    /** The last name whose index is not above the wanted one, and all behind it, which must be numbered without gaps. */
+    /**
+     * Selects the last segment whose index is at most the given one, and all later segments, which must be numbered
+     * consecutively.
+     */
     private static List<Name> select(List<Name> names, long index) throws EtcdReaderException {
         int first = names.size() - 1;
         while (first >= 0 && Long.compareUnsigned(names.get(first).index, index) > 0) {
@@ -346,7 +356,7 @@ final class EtcdReader implements Closeable {
         List<Name> selected = names.subList(first, names.size());
         long last = 0;
         for (Name name : selected) {
-            // A number of 0 is followed by whatever comes.
+            // etcd accepts any sequence number after 0.
             if (last != 0 && name.sequence != last + 1) {
                 throw notFound();
             }

@@ -1,16 +1,16 @@
 package dev.coracle.wal.dump;
 
-/** Why etcd's reader stops, in its own words. */
+/** An error with which etcd's reader would stop, with etcd's own message. */
 final class EtcdReaderException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** How far the reader lets it go. */
+    /** How etcd's reader reacts to an error. */
     enum Kind {
-        /** The bytes end before what they began does. Reading only, etcd takes that for the end of the log. */
+        /** The data ends unexpectedly. In read-only mode, etcd treats that as the end of the log. */
         ENDS_EARLY,
-        /** An error that it returns. */
+        /** The reader returns an error to its caller. */
         ERROR,
-        /** The whole program of the reader ends. */
+        /** The reader panics, which ends the Go program. */
         PANIC
     }
 

@@ -3,11 +3,11 @@ package dev.coracle.wal.dump;
 import java.util.Arrays;
 
 /**
- * The characters that Unicode got from version 14 to 16. Go 1.19, whose texts are printed here, has the tables of 13, as
- * has Java 17; later Javas know more.
+ * The characters that were added in Unicode 14 to 16. Go 1.19, whose output is imitated, uses Unicode 13 like Java 17,
+ * but later Java versions know more characters.
  */
 final class LaterCharacters {
-    /** The first and the last of each range, ascending. */
+    /** The first and last code point of each range, in ascending order. */
     private static final int[] RANGES = {
         0x61d, 0x61d, 0x870, 0x88e, 0x890, 0x891, 0x897, 0x89f, 0x8b5, 0x8b5, 0x8c8, 0x8d2, 0xc3c, 0xc3c, 0xc5d, 0xc5d,
         0xcdd, 0xcdd, 0xcf3, 0xcf3, 0xece, 0xece, 0x170d, 0x170d, 0x1715, 0x1715, 0x171f, 0x171f, 0x180f, 0x180f,
@@ -38,7 +38,7 @@ final class LaterCharacters {
 
     static boolean contains(int character) {
         int found = Arrays.binarySearch(RANGES, character);
-        // At a border, or between the first and the last of a range: before an odd place.
+        // The character is in a range if it equals a bound, or if its insertion point is odd.
         return found >= 0 || -found % 2 == 0;
     }
 }

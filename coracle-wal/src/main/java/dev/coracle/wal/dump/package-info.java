@@ -1,6 +1,6 @@
 /**
- * Reads logs and snapshots as etcd 3.4.23's own reader does, with the same results and the same errors: for comparing what Go
- * sees with what {@link dev.coracle.wal.WalReader} finds. {@link dev.coracle.wal.WalDump} is the way in.
+ * Reads logs and snapshots like etcd 3.4.23, with the same results and errors, so that etcd's view can be compared with
+ * that of {@link dev.coracle.wal.WalReader}. The entry point is {@link dev.coracle.wal.WalDump}.
  */
 @NullMarked
 package dev.coracle.wal.dump;

@@ -3,10 +3,10 @@ package dev.coracle.wal.record;
 import java.util.zip.CRC32C;
 
 /**
- * A CRC-32C that can start with any value. Each record of the log carries the checksum of all data before it and its
- * own, so a chain must be taken up in the middle, which {@link CRC32C} cannot do by itself: four bytes that put a fresh
- * one into the wanted state are fed to it instead. There are always such bytes, because feeding four bytes is a
- * bijection between them and the 32 bits of the state.
+ * A CRC-32C that can be resumed from any value. Each log record carries the checksum of all data up to and including
+ * its own, so readers must resume the chain in the middle, which {@link CRC32C} does not support. This class instead
+ * feeds a fresh instance four bytes that produce the desired state. Such bytes always exist, because four input bytes
+ * map one-to-one to the 32-bit state.
  */
 public final class RunningChecksum {
     /** The Castagnoli polynomial, bits reversed: bit 31 is the coefficient of x^0. */
@@ -15,26 +15,26 @@ public final class RunningChecksum {
     /** The polynomial 1. */
     private static final int ONE = 0x80000000;
 
-    /** The polynomial x^8, by which a byte behind multiplies what came before. */
+    /** The polynomial x^8. Appending a byte multiplies the earlier data by it. */
     private static final int ONE_BYTE = ONE >>> Byte.SIZE;
 
     private final CRC32C crc = new CRC32C();
     private final byte[] seed = new byte[Integer.BYTES];
 
-    /** The checksum so far; 0 before anything. */
+    /** Returns the current checksum, which is 0 before any data. */
     public int value() {
         return (int) crc.getValue();
     }
 
-    /** Takes up a chain whose checksum so far is {@code value}. */
+    /** Resumes a checksum chain from the given value. */
     public void start(int value) {
-        // The state is the complement of the value. Undo the 32 steps of four bytes: after a step the top bit tells
-        // whether the polynomial was added, because it alone has that bit then.
+        // The CRC state is the complement of the value. Reverse the 32 steps for four bytes. After each step, the top
+        // bit shows whether the polynomial was added, because only the polynomial can set that bit.
         int state = ~value;
         for (int bit = 0; bit < Integer.SIZE; bit++) {
             state = state < 0 ? ((state ^ POLYNOMIAL) << 1) | 1 : state << 1;
         }
-        // A fresh checksum is all ones, and the first four bytes are added to it.
+        // A fresh CRC state is all ones, and the first four bytes are XORed into it.
         int bytes = ~state;
         for (int i = 0; i < Integer.BYTES; i++) {
             seed[i] = (byte) (bytes >>> (i * Byte.SIZE));
@@ -43,12 +43,15 @@ public final class RunningChecksum {
         crc.update(seed, 0, seed.length);
     }
 
-    /** Continues the chain with some bytes. */
+    /** Updates the checksum with the given bytes. */
     public void update(byte[] bytes, int offset, int length) {
         crc.update(bytes, offset, length);
     }
 
-    /** The checksum of two sequences of bytes, one behind the other, from the checksums of both. */
+    /**
+     * Returns the checksum of two concatenated byte sequences, given their individual checksums and the second one's
+     * length.
+     */
     public static int combine(int first, int second, long secondLength) {
         int shift = ONE;
         int power = ONE_BYTE;
@@ -61,7 +64,7 @@ public final class RunningChecksum {
         return multiply(first, shift) ^ second;
     }
 
-    /** The product of two polynomials modulo the Castagnoli polynomial. */
+    /** Returns the product of two polynomials modulo the Castagnoli polynomial. */
     private static int multiply(int a, int b) {
         int product = 0;
         int shifted = b;

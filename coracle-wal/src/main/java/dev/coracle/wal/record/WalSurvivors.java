@@ -3,16 +3,20 @@ package dev.coracle.wal.record;
 import java.util.Arrays;
 
 /**
- * Tells which entry records of a log still count, where later ones replace all from their index on. It remembers the
- * places where that happened and not the entries, so that a second pass can show the log without holding it:
+ * Determines which entry records of a log have not been overwritten. A record overwrites all earlier entries from its
+ * index on. Only those truncation points are stored, so that a second pass can output the log without holding it in
+ * memory:
  *
  * <pre>
  *   record   1  2  3  4  5  6
- *   index    5  6  7  6  7  8      4 cuts at index 6: of those before, 5 survives
+ *   index    5  6  7  6  7  8      record 4 truncates at index 6, so of records 1 to 3 only index 5 survives
  * </pre>
  */
 public final class WalSurvivors {
-    /** The records that cut, and the indexes from which on they do. Both ascend: a deeper cut covers those before it. */
+    /**
+     * The record numbers of the truncation points, and below them their log indexes. Both ascend, because a deeper
+     * truncation replaces earlier ones.
+     */
     private long[] records = new long[16];
 
     private long[] indexes = new long[16];
@@ -22,7 +26,10 @@ public final class WalSurvivors {
     private long beginning;
     private long end = Long.MAX_VALUE;
 
-    /** Notes that what stands before a record does not count from an index on. Records must come in order. */
+    /**
+     * Notes that the given record overwrites all earlier entries from the given index on. Records must be passed in
+     * order.
+     */
     public void cut(long record, long index) {
         while (size > 0 && Long.compareUnsigned(indexes[size - 1], index) >= 0) {
             size--;
@@ -36,22 +43,25 @@ public final class WalSurvivors {
         size++;
     }
 
-    /** Notes that what stands before a record, or in it, does not count: the log begins anew behind it. */
+    /** Notes that the log restarts after the given record, so that it and all earlier records are discarded. */
     public void beginAt(long record) {
         beginning = record;
     }
 
-    /** Notes that nothing counts from a record on. */
+    /** Notes that the given record and all later records are discarded. */
     public void endBefore(long record) {
         end = record;
     }
 
-    /** Begins a pass in which {@link #contains} is asked. */
+    /** Starts a new pass of {@link #contains} calls. */
     public void rewind() {
         passed = 0;
     }
 
-    /** Tells whether the entry in a record counts. Records must come in order, and no cut after the first question. */
+    /**
+     * Checks whether the entry in the given record is still part of the log. Records must be passed in order, and
+     * {@link #cut} must not be called during a pass.
+     */
     public boolean contains(long record, long index) {
         while (passed < size && records[passed] <= record) {
             passed++;

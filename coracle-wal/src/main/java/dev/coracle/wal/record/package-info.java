@@ -1,4 +1,4 @@
-/** What every reader of the log needs: the checksum that runs through all records, and which records still count. */
+/** Helpers for all readers of the log: the running checksum, and the tracking of overwritten entries. */
 @NullMarked
 package dev.coracle.wal.record;
 

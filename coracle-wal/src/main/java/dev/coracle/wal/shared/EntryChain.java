@@ -9,13 +9,16 @@ import org.jspecify.annotations.Nullable;
 
 /** A group's consecutive entries: the older ones in files, the newer ones in memory. Not thread-safe. */
 final class EntryChain {
-    /** The terms from the base, which is the entry before the first readable one, to the last entry. */
+    /** The terms of the entries, starting with the base, which is the entry before the first readable one. */
     private final TermIndex terms;
 
-    /** Invariant: immutable and contiguous. The files hold only committed entries, and each ends behind the base. */
+    /**
+     * The files that hold the older entries. The list is immutable and contiguous. Files contain only committed
+     * entries, and each ends after the base index.
+     */
     private List<EntryFile> files;
 
-    /** Invariant: exactly the entries behind both the base and the files. */
+    /** The in-memory entries, which are exactly those after both the base index and the files. */
     private List<Entry> tail;
 
     EntryChain(EntryId base) {
@@ -62,7 +65,7 @@ final class EntryChain {
         return tail.subList(0, (int) Math.max(0, index + 1 - tailIndex()));
     }
 
-    /** Appends an entry, which replaces those from its index on. These must all be in memory. */
+    /** Appends an entry, replacing any entries from its index on. The replaced entries must all be in memory. */
     void append(Entry entry) {
         if (entry.index() <= lastIndex()) {
             tail.subList((int) (entry.index() - tailIndex()), tail.size()).clear();
@@ -71,14 +74,17 @@ final class EntryChain {
         terms.append(entry.index(), entry.term());
     }
 
-    /** Forgets the entries up to an index, which must be in the chain. */
+    /** Discards the entries up to the given index, which must be in this chain. */
     void release(long index) {
         forgetTailUpTo(index);
         terms.compact(index);
         files = behindBase(files);
     }
 
-    /** Uses the files that were written from an earlier copy of the group's chain, as far as they are still needed. */
+    /**
+     * Switches to the files that were written from an earlier copy of this chain, and drops the in-memory entries that
+     * they cover.
+     */
     void adopt(List<EntryFile> written) {
         files = behindBase(written);
         if (!files.isEmpty()) {
@@ -95,7 +101,10 @@ final class EntryChain {
         return files.stream().filter(file -> index <= file.last()).findFirst().orElseThrow();
     }
 
-    /** Implements {@link dev.coracle.node.LogStore#lowestWithin}. The entries of a span count as equally large. */
+    /**
+     * Implements {@link dev.coracle.node.LogStore#lowestWithin}, assuming that all entries in a span have the same
+     * size.
+     */
     long lowestWithin(long low, long high, long bytes) {
         long left = bytes;
         long lowest = Math.min(high, lastIndex() + 1);
@@ -128,7 +137,7 @@ final class EntryChain {
     private void forgetTailUpTo(long index) {
         int count = tailUpTo(index).size();
         if (count > 0) {
-            // A new list, so that the capacity shrinks as well.
+            // Copy to a new list, so that the backing array shrinks too.
             tail = new ArrayList<>(tail.subList(count, tail.size()));
         }
     }

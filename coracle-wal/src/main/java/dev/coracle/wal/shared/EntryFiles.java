@@ -20,7 +20,7 @@ import java.util.zip.CRC32C;
  * checksum and the encoding of each entry. Files are open only during a call, so each thread needs one descriptor.
  */
 final class EntryFiles {
-    /** What a file adds to the encoding of an entry. */
+    /** The size of the length and checksum that precede each entry in a file. */
     static final int RECORD_HEAD_BYTES = 8;
 
     private static final int VERSION = 1;
@@ -47,7 +47,10 @@ final class EntryFiles {
         return layout.entries(key, first);
     }
 
-    /** Refuses a key without records that has entry files: the journal has lost it, and it must not start empty. */
+    /**
+     * Fails if a group that is not in the journal has entry files. The journal has then lost the group, which must not
+     * start empty.
+     */
     void requireNone(long key) throws GroupStorageException {
         try {
             if (Directories.contents(disk, directoryOf(key)).stream().anyMatch(NAME.asMatchPredicate())) {
@@ -58,16 +61,19 @@ final class EntryFiles {
         }
     }
 
-    /** Asks the volume of {@code groups}, which need not be that of the host's directory. */
+    /**
+     * Checks the free space on the volume of the {@code groups} directory, which may differ from the host directory's
+     * volume.
+     */
     boolean hasRoomFor(long bytes) throws IOException {
         return disk.usableSpace(disk.exists(layout.groups()) ? layout.groups() : layout.directory()) >= bytes;
     }
 
     /**
-     * Appends entries durably, and returns the group's files as they are then.
+     * Appends entries durably, and returns the group's updated list of files.
      *
-     * @param released the index up to which the group needs no entries; each file ends behind it
-     * @param entries consecutive entries behind those of {@code files}
+     * @param released the index up to which the group needs no entries; each file ends after it
+     * @param entries consecutive entries that follow those in {@code files}
      */
     List<EntryFile> append(long key, List<EntryFile> files, long released, List<Entry> entries)
             throws GroupStorageException {
@@ -81,7 +87,8 @@ final class EntryFiles {
             Path path = pathOf(key, spans.isEmpty() ? index : spans.get(0).first());
             try {
                 if (spans.isEmpty() && result.isEmpty()) {
-                    // An earlier file would prove that the directory is durable.
+                    // Create and sync the directory only for the first file. If an earlier file exists, the directory
+                    // is already durable.
                     disk.createDurably(directoryOf(key));
                 }
                 done += appendToFile(key, path, spans, entries.subList(done, entries.size()));
@@ -93,7 +100,10 @@ final class EntryFiles {
         return result;
     }
 
-    /** Only whole files are deleted, so a file that goes on growing would keep its released entries. */
+    /**
+     * Checks whether more entries may be appended to a file. A file with many released entries is not continued,
+     * because only whole files can be deleted.
+     */
     private boolean mayContinue(EntryFile file, long released) {
         return file.length() < fileBytes && file.spanOf(released + 1).start() <= fileBytes / 32;
     }
@@ -105,7 +115,7 @@ final class EntryFiles {
         int count = 0;
         try (DiskFile file = disk.open(path, isNew ? Disk.Mode.CREATE_OR_TRUNCATE : Disk.Mode.WRITE)) {
             requireLength(file, position);
-            // A span ends with the entry that fills it.
+            // Leave extra space, because a span includes the whole entry that crosses its size limit.
             FieldWriter out = new FieldWriter(spanBytes + spanBytes / 8);
             while (count < entries.size() && position < fileBytes) {
                 long first = entries.get(count).index();
@@ -148,7 +158,7 @@ final class EntryFiles {
         }
     }
 
-    /** Of the reasons why a file cannot be opened, only its absence is damage. */
+    /** Opens a file for reading. Only a missing file counts as damage; other failures are temporary. */
     private DiskFile openToRead(long key, Path path) throws NoSuchFileException, GroupStorageException {
         try {
             return disk.open(path, Disk.Mode.READ);
@@ -181,8 +191,8 @@ final class EntryFiles {
     }
 
     /**
-     * Checks that a group's files have their valid lengths, and in the mode {@code WRITE} cuts them to those. A cut need
-     * not be durable, since nothing behind that length is ever read.
+     * Checks that a group's files are at least as long as recorded, and in {@code WRITE} mode truncates them to that
+     * length. The truncation need not be synced, because data beyond that length is never read.
      */
     void reconcile(GroupLog group, Disk.Mode mode) throws GroupStorageException {
         for (EntryFile file : group.files()) {
@@ -196,7 +206,8 @@ final class EntryFiles {
                 if (!(e instanceof NoSuchFileException) || file.last() > group.coveredIndex()) {
                     throw failed(group.key(), "open", path, e);
                 }
-                // A release has no record, and deletes files that the summary still names.
+                // Infer a release from the missing file. Releases are not journaled, so the summary may still list
+                // deleted files.
                 group.release(0, file.last());
             }
         }
@@ -232,7 +243,9 @@ final class EntryFiles {
         }
     }
 
-    /** Begins an entry's checksum with the key, so that another group's file is not taken for this one's. */
+    /**
+     * Returns a checksum seeded with the group's key, so that another group's file is not mistaken for this group's.
+     */
     private static CRC32C checksumFor(long key) {
         CRC32C checksum = new CRC32C();
         checksum.update(ByteBuffer.allocate(Long.BYTES).putLong(key).array());

@@ -18,7 +18,7 @@ final class FieldReader {
         this.buffer = ByteBuffer.wrap(bytes);
     }
 
-    /** Throws unless the input meets an expectation. */
+    /** Throws an exception that reports damaged data, unless the condition is true. */
     static void expect(boolean condition, String expected) throws IOException {
         if (!condition) {
             throw new IOException("damaged data: expected " + expected);

@@ -71,7 +71,10 @@ final class FieldWriter {
         return bytes(entry.data()).bytes(entry.context());
     }
 
-    /** Writes an entry behind its length and a checksum. The checksum also covers what it was given before. */
+    /**
+     * Writes an entry, preceded by its length and a checksum. The checksum continues from the state of the given
+     * instance.
+     */
     FieldWriter checkedEntry(Entry entry, Checksum checksum) {
         int length = sizeOf(entry);
         int start = int32(length).int32(0).size();

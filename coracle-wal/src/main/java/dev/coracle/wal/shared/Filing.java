@@ -16,14 +16,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The first step of a round of housekeeping: it takes the groups' images, and moves their committed entries to their files.
- * Each group needs up to three syncs, so the groups of a batch are written in parallel. Used only by housekeeping, except
- * for {@link #filedGroups}.
+ * The first step of a round of shared-log housekeeping, which copies each group's state and moves its committed entries
+ * to the group's own files. Each group needs up to three syncs, so the groups in a batch are written in parallel. Only
+ * the housekeeping thread uses this class, except for {@link #filedGroups}.
  */
 final class Filing {
     private static final Logger LOG = LoggerFactory.getLogger(SharedHousekeeping.class);
 
-    /** Between two batches, housekeeping prepares the journal's next segment and deletes released files. */
+    /**
+     * The maximum number of groups per batch. Between batches, housekeeping prepares the journal's next segment and
+     * deletes released files.
+     */
     private static final int BATCH_GROUPS = 64;
 
     private final EntryFiles files;
@@ -37,7 +40,10 @@ final class Filing {
     /** The groups that this round has not finished, by key. */
     private final Map<Long, GroupLog> waiting = new TreeMap<>();
 
-    /** The images that this round has taken, by key. A group gives its image only once. */
+    /**
+     * The group images (point-in-time copies) taken in this round, by key. They are cached because a group provides its
+     * image only once.
+     */
     private final Map<Long, GroupImage> images = new TreeMap<>();
 
     /** The keys whose files could not be written in the last round. */
@@ -58,9 +64,9 @@ final class Filing {
     }
 
     /**
-     * Files the next batch of a round, and tells whether there was one.
+     * Writes the entries of the next batch of groups to their files, and returns false if there was no batch left.
      *
-     * @throws IOException if the disk is full, which is no fault of a group. The next call tries again.
+     * @throws IOException if the disk is full, which does not fail any group; the next call retries
      */
     boolean fileBatch(long round) throws IOException {
         if (listedRound != round) {
@@ -69,7 +75,7 @@ final class Filing {
         }
         List<Append> batch = nextBatch(round);
         parallel.runAll(batch);
-        // The successful groups come first, so that a full disk does not make them write their entries again.
+        // Handle the successful groups first, so that a full disk does not make them write their entries again.
         for (Append append : batch) {
             append.adoptIfWritten();
         }
@@ -93,7 +99,10 @@ final class Filing {
         images.clear();
     }
 
-    /** Finishes the groups that need no write. A batch ends at the size of a file, which bounds the memory for copies. */
+    /**
+     * Selects the next groups to write, and completes those that need no write. A batch is limited to the size of one
+     * file, which bounds the memory for copies.
+     */
     private List<Append> nextBatch(long round) throws IOException {
         List<Append> batch = new ArrayList<>();
         long bytes = 0;
@@ -117,7 +126,10 @@ final class Filing {
         return batch;
     }
 
-    /** Returns null if the group did not exist when the round began. If it was dropped by then, it is forgotten. */
+    /**
+     * Returns a group's image for this round, or null if the group did not exist when the round began. A group that had
+     * been dropped by then is removed.
+     */
     private @Nullable GroupImage imageOf(GroupLog group, long round) {
         GroupImage image = images.containsKey(group.key()) ? images.get(group.key()) : group.takeImage(round);
         if (image != null) {
@@ -150,11 +162,14 @@ final class Filing {
         private final List<Entry> committed;
         private final long bytes;
 
-        // The outcome, of which run sets exactly one.
+        // run() sets exactly one of these two fields.
         private @Nullable List<EntryFile> written;
         private @Nullable GroupStorageException failure;
 
-        /** Noted at once after a failure, since the disk may have room again when the batch ends. */
+        /**
+         * Whether the disk was full right after the failure. It is checked immediately, because space may be freed
+         * before the batch ends.
+         */
         private boolean diskWasFull;
 
         Append(GroupLog group, GroupImage image) {
@@ -168,7 +183,7 @@ final class Filing {
             bytes = sum;
         }
 
-        /** May run on another thread, and changes only the group's files. */
+        /** Writes the entries. This may run on a helper thread, and changes only the group's files. */
         @Override
         public void run() {
             try {

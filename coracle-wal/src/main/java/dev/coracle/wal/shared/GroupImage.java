@@ -18,8 +18,8 @@ record GroupImage(
         EntryChain chain,
         @Nullable Received received) {
     /**
-     * Returns the image without the committed entries up to an index, and gives up this one. The records that have made
-     * those entries unnecessary are in the journal before the summary is recorded.
+     * Returns an image without the committed entries up to the given index; this image must not be used afterward. The
+     * records that made those entries obsolete are in the journal before the summary is recorded.
      */
     GroupImage releasedUpTo(long index) {
         long base = Math.min(index, state.commit());
@@ -32,7 +32,10 @@ record GroupImage(
         return new GroupImage(key, state, kept, chain, received);
     }
 
-    /** A leader's snapshot and the entries behind it. They replace the log when a hard state commits the snapshot. */
+    /**
+     * A snapshot received from the leader, and the entries after it. They replace the log when a hard state commits the
+     * snapshot.
+     */
     record Received(SnapshotMetadata snapshot, EntryChain chain) {
         Received copy() {
             return new Received(snapshot, chain.copy());

@@ -11,13 +11,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What memory holds of one group's log. Thread-safe; no method touches the disk.
+ * The in-memory state of one group's log. This class is thread-safe, and performs no I/O.
  *
- * <p>Each change names the current <em>round</em> of housekeeping. The first change in a round saves an image of the
- * group. Housekeeping therefore sees all groups as they were when the round began, and no write visits them all.
+ * <p>Each change is tagged with the current <em>round</em> of housekeeping. The first change in a round saves a copy
+ * (image) of the group. Housekeeping thus sees all groups as of the round's start, without any write having to visit
+ * every group.
  */
 final class GroupLog {
-    /** Older snapshot records are forgotten even if the group releases nothing. */
+    /** The maximum number of snapshot records to retain, even if the group releases no entries. */
     private static final int KEPT_SNAPSHOTS = 16;
 
     private final long key;
@@ -30,7 +31,7 @@ final class GroupLog {
 
     private EntryChain chain = new EntryChain(SnapshotMetadata.EMPTY.id());
 
-    /** Invariant: its index is above the commit index. */
+    /** An uncommitted snapshot from the leader, or null. Its index is always above the commit index. */
     private GroupImage.@Nullable Received received;
 
     /** The last round for which an image was saved, or in which the group was created. */
@@ -66,9 +67,9 @@ final class GroupLog {
     }
 
     /**
-     * Appends entries and then a hard state, or changes nothing if they do not continue the log.
+     * Appends entries and then a hard state. Nothing changes if they do not continue the log.
      *
-     * @return false if only the commit index is new, and it covers no further snapshot
+     * @return false if no sync is needed, because only the commit index changed and it covers no new snapshot
      */
     synchronized boolean append(long round, HardState next, List<Entry> entries) {
         beforeChange(round);
@@ -178,7 +179,9 @@ final class GroupLog {
         return isDropped() ? Long.MAX_VALUE : chain.baseIndex();
     }
 
-    /** Returns the files that a recovery needs, or null while a crash could bring an earlier log back. */
+    /**
+     * Returns the files that recovery needs, or null while a crash could still restore an earlier version of the log.
+     */
     synchronized @Nullable List<EntryFile> neededFiles() {
         return !isDropped() && chain.baseIndex() <= releasedIndex ? chain.files() : null;
     }
@@ -197,7 +200,7 @@ final class GroupLog {
         return droppedRound != Long.MAX_VALUE;
     }
 
-    /** Notes that the journal is durable with all records of this group, so that no crash undoes them. */
+    /** Notes that all of this group's journal records are durable, so that a crash cannot undo them. */
     synchronized void markDurable() {
         releasedIndex = chain.baseIndex();
         dropDurable = isDropped();

@@ -34,7 +34,8 @@ final class GroupReader {
                     // The entries were released during the read, and housekeeping has deleted their file.
                     return List.of();
                 }
-                // A leader can send its snapshot in place of the entries that it covers.
+                // Fail the group only if no snapshot covers the unreadable entry. Otherwise, a leader can send the
+                // snapshot instead.
                 if (!e.isTemporary() && page.next() > group.coveredIndex()) {
                     group.setFailure(e);
                 }
@@ -44,7 +45,7 @@ final class GroupReader {
         return page.entries();
     }
 
-    /** Recovers a group. One that has failed is usable again if all its entries can be read now. */
+    /** Recovers a group's log. A failed group becomes usable again if all its entries can now be read. */
     LogStore.Recovered recover(GroupLog group) throws GroupStorageException {
         GroupImage image = group.copy();
         EntryChain chain = image.chain();
@@ -77,7 +78,10 @@ final class GroupReader {
         }
     }
 
-    /** Returns the newest committed snapshot that can be opened. An older one will do, since the log follows it. */
+    /**
+     * Returns the newest committed snapshot that can be opened. Falling back to an older one is safe, because the log
+     * still continues from it.
+     */
     private SnapshotMetadata newestSnapshot(GroupImage image) throws GroupStorageException {
         Exception problem = null;
         for (int i = image.snapshots().size() - 1; i >= 0; i--) {

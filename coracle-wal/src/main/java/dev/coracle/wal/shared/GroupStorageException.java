@@ -20,7 +20,7 @@ public final class GroupStorageException extends StorageException {
         temporary = false;
     }
 
-    /** A file that exists cannot be opened at present. */
+    /** Creates a temporary failure for a file that exists but cannot be opened right now. */
     GroupStorageException(long group, Path file, IOException cause) {
         super("the replica with key " + group + " cannot open " + file + " (" + cause + ")", cause);
         this.group = group;

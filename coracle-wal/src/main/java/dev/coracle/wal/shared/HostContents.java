@@ -19,13 +19,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a host's shared log held at one moment, by the rules of opening. It only reads, and takes no lock. A running host
- * may delete files meanwhile, which then look damaged, so a caller should read again before it reports damage.
+ * A read-only, point-in-time view of a host's shared log, validated as when the log is opened. It takes no lock. Files
+ * that a running host deletes meanwhile look damaged, so a caller should read again before reporting damage.
  */
 public final class HostContents {
     private static final int PAGE_BYTES = 1 << 20;
 
-    /** A running host may replace the summary while it is read. */
+    /** The maximum number of attempts to read the log, because a running host may replace the summary meanwhile. */
     private static final int ATTEMPTS = 3;
 
     private final Disk disk;
@@ -98,13 +98,13 @@ public final class HostContents {
         groups.values().removeIf(GroupLog::isDropped);
     }
 
-    /** Returns the journal's place as a part of the host's directory. */
+    /** Returns the location of the journal within a host's data directory. */
     public static WalLocation locate(Path directory) {
         HostLayout layout = new HostLayout(directory);
         return new WalLocation(directory, layout.journal(), layout.summaries(), true);
     }
 
-    /** Returns what there is to say besides, such as a torn tail. */
+    /** Returns diagnostic messages, such as for a torn tail. */
     public List<String> notes() {
         return List.copyOf(notes);
     }

@@ -37,7 +37,7 @@ public record HostLayout(Path directory) {
         return group(key).resolve("snap");
     }
 
-    /** Returns the file in which the journal notes its last sync. */
+    /** Returns the file that stores the position of the journal's last sync. */
     Path syncMark() {
         return journal().resolveSibling("wal.synced");
     }

@@ -28,9 +28,9 @@ public final class HostStorage implements AutoCloseable {
     /** The key of the root group. */
     public static final long ROOT = 0;
 
-    /** How far a replica's log reaches. */
+    /** The commit index and last index of a replica's log. */
     public record Extent(long commit, long lastIndex) {
-        /** That of a key without records. */
+        /** The extent of a replica that has no records. */
         public static final Extent EMPTY = new Extent(0, 0);
     }
 
@@ -39,7 +39,10 @@ public final class HostStorage implements AutoCloseable {
     private final SharedLogOptions options;
     private final Executor helpers;
 
-    /** The latest view of each key. Invariant: no other view of the key is open. Guarded by this, like the rest. */
+    /**
+     * The latest log view for each key; no other view of that key is open. Guarded by {@code this}, like the fields
+     * below.
+     */
     private final Map<Long, LogView> views = new HashMap<>();
 
     private @Nullable SharedLogStore log;
@@ -51,7 +54,8 @@ public final class HostStorage implements AutoCloseable {
     }
 
     /**
-     * Touches no file. The shared log is opened or created by the first call that needs it.
+     * Creates the storage without accessing any file. The shared log is opened or created by the first call that needs
+     * it.
      *
      * @param helpers see {@link SharedLogStore#open}
      */
@@ -72,9 +76,9 @@ public final class HostStorage implements AutoCloseable {
         return new SnapshotView(disk, layout.snapshots(key));
     }
 
-    /** Returns the same snapshots for a state machine on disk, and creates their directory now. */
+    /** Returns a replica's snapshot files for a disk state machine, and creates their directory immediately. */
     public FileSnapshotStore snapshotFiles(long key) throws StorageException {
-        // A new journal is refused beside the directory of a replica, so the journal comes first.
+        // Open the journal first, because a new journal is refused if a replica's directory already exists.
         log();
         return FileSnapshotStore.open(disk, layout.snapshots(key), LogView.GROUP);
     }
@@ -102,7 +106,10 @@ public final class HostStorage implements AutoCloseable {
         return view;
     }
 
-    /** Returns how far a replica's log reaches, whether or not the replica runs. Reads no file once the log is open. */
+    /**
+     * Returns the commit index and last index of a replica's log, even if the replica is not running. Reads no file
+     * once the log is open.
+     */
     public Extent extent(long key) throws StorageException {
         return log().extent(key);
     }
@@ -132,7 +139,10 @@ public final class HostStorage implements AutoCloseable {
         return log().groups();
     }
 
-    /** Returns the sorted keys that have a log or a directory. A machine on disk has its directory before its first record. */
+    /**
+     * Returns the sorted keys that have a log or a directory. A disk state machine's directory exists before its first
+     * log record.
+     */
     public List<Long> keysWithFiles() throws StorageException {
         SortedSet<Long> keys = new TreeSet<>(keys());
         try {

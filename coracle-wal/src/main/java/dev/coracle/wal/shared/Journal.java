@@ -9,8 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the records of all groups, and writes them as entries of a {@link WalLogStore}. The first failure is final.
- * Not thread-safe, except for {@link #hasFailed}, {@link #requireUsable} and {@link #abort}.
+ * The write-ahead log that all groups share. It batches their records into entries of a {@link WalLogStore}. The first
+ * failure is permanent. This class is not thread-safe, except for {@link #hasFailed}, {@link #requireUsable} and
+ * {@link #abort}.
  */
 final class Journal {
     /** The term of all entries of the journal. */
@@ -37,12 +38,15 @@ final class Journal {
      */
     private long syncedIndex;
 
-    /** The size of the records behind the recorded summary, each with {@link JournalRecords#HEAP_BYTES}. */
+    /**
+     * The total size of the records after the last recorded summary, counting an extra
+     * {@link JournalRecords#HEAP_BYTES} for each.
+     */
     private long weight;
 
     private volatile @Nullable StorageException failure;
 
-    /** Created in advance, because it is needed when the heap is full. */
+    /** A preallocated exception, because it is needed when the heap is full. */
     private final StorageException interrupted = new StorageException(
             "a write to the shared log was interrupted by an error, such as a full heap. Start the host again");
 
@@ -122,7 +126,7 @@ final class Journal {
 
     /** Records the summary at {@code index}, whose file is durable, and releases the entries that it covers. */
     void recordSummary(long index, long coveredWeight) throws StorageException {
-        // The waiting records share the sync of the summary record.
+        // Flush the pending records, so that they share the sync of the summary record.
         flush();
         try {
             wal.append(walGroup, new HardState(TERM, 0, syncedIndex), List.of());
@@ -156,7 +160,7 @@ final class Journal {
         weight += recordBytes + JournalRecords.HEAP_BYTES;
     }
 
-    /** Appends the next entry. The log syncs by itself if it would exceed its limit of bytes between two syncs. */
+    /** Appends the pending records as one entry. The log syncs automatically if it would exceed its batch limit. */
     private void flush() throws StorageException {
         if (next.size() == 0) {
             return;

@@ -15,7 +15,7 @@ final class JournalRecords {
     /** The size of a record's type and key. */
     static final int HEAD_BYTES = 9;
 
-    /** The heap that a record is assumed to take beside its bytes, so that tiny entries cannot exhaust the memory. */
+    /** The assumed heap overhead per record, which keeps many tiny entries from exhausting memory. */
     static final int HEAP_BYTES = 48;
 
     private static final int ENTRY = 1;

@@ -9,10 +9,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * One group's log as a tool reads it, from a shared log or from a log of its own.
+ * A read-only view of one group's log for tools, from either a shared log or a standalone log.
  *
- * @param snapshot the newest snapshot that is committed and sound, or the empty one
- * @param snapshots the directory of its file
+ * @param snapshot the newest committed and undamaged snapshot, or the empty one
+ * @param snapshots the directory of the snapshot files
  * @param files the number of segments or entry files
  */
 public record LogContents(
@@ -26,7 +26,7 @@ public record LogContents(
         Entries entries) {
     /** Reads entries from the disk. */
     public interface Entries {
-        /** Passes on those that the log has from one index to another, both included. */
+        /** Passes the available entries with indexes from {@code from} to {@code to}, inclusive, to the sink. */
         void read(long from, long to, WalContents.EntrySink sink) throws StorageException, IOException;
     }
 

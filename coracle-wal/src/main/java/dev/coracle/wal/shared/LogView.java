@@ -12,7 +12,7 @@ import java.util.List;
 
 /** One replica's part of the shared log, from its start to its stop. */
 final class LogView implements LogStore {
-    /** The number by which a replica addresses its stores. */
+    /** The group ID with which every replica accesses its log and snapshot views. */
     static final long GROUP = 0;
 
     private final SharedLogStore shared;
@@ -20,7 +20,7 @@ final class LogView implements LogStore {
     private final Recovered recovered;
     private final Agent housekeeping;
 
-    /** Guarded by this, like each write. Invariant: once it is set, this view changes the log no more. */
+    /** Whether this view is closed, after which it never modifies the log. Guarded by {@code this}, like all writes. */
     private boolean closed;
 
     LogView(SharedLogStore shared, long key, Recovered recovered, Agent housekeeping) {
@@ -123,7 +123,10 @@ final class LogView implements LogStore {
         return housekeeping;
     }
 
-    /** Syncs nothing: the next recovery of the key does, and so does closing the shared log. */
+    /**
+     * Closes this view without syncing. The data is synced when the replica is next recovered, or when the shared log
+     * closes.
+     */
     @Override
     public synchronized void close() {
         closed = true;

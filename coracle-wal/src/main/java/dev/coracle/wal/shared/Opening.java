@@ -27,7 +27,9 @@ import org.slf4j.LoggerFactory;
 final class Opening {
     private static final Logger LOG = LoggerFactory.getLogger(Opening.class);
 
-    /** The journal's metadata unless the options have some, so that a single member's log is refused. */
+    /**
+     * The default metadata of the journal, which prevents a standalone member's log from being opened as a shared log.
+     */
     private static final String METADATA = "coracle shared log";
 
     private static final int PAGE_BYTES = 1 << 20;

@@ -30,7 +30,7 @@ final class Page {
         return entries;
     }
 
-    /** Takes what fits from consecutive entries, which must not start behind {@link #next}. */
+    /** Adds as many of the given consecutive entries as fit. They must start at or before {@link #next}. */
     void fill(List<Entry> source) {
         while (!isFull() && !source.isEmpty() && next - source.get(0).index() < source.size()) {
             Entry entry = source.get((int) (next - source.get(0).index()));

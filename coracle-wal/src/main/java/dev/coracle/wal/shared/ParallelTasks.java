@@ -6,16 +6,16 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs tasks that wait for the disk at the same time. The caller works through them itself, and other threads take what
- * it has not begun. It therefore never waits for a thread that an overloaded executor does not provide.
+ * Runs I/O-bound tasks in parallel. The calling thread works through the tasks itself, while helper threads take those
+ * that it has not started. The caller therefore never depends on an overloaded executor.
  */
 final class ParallelTasks {
-    /** Each helper needs a thread and a file descriptor. */
+    /** The maximum number of helper threads, each of which also needs a file descriptor. */
     static final int MAX_HELPERS = 15;
 
     private final Executor helpers;
 
-    /** Guarded by this, like the fields below. */
+    /** The tasks that have not started. Guarded by {@code this}, like the fields below. */
     private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
 
     private int running;
@@ -23,7 +23,10 @@ final class ParallelTasks {
     /** The helpers that were given to the executor, and have not returned. Invariant: at most {@link #MAX_HELPERS}. */
     private int called;
 
-    /** Whether one of them has yet to begin. Each calls the next, so that they do not crowd the executor's queue. */
+    /**
+     * Whether a submitted helper has not started yet. Each helper submits the next, so that they do not fill the
+     * executor's queue.
+     */
     private boolean helperIsComing;
 
     private @Nullable Throwable thrown;
@@ -46,7 +49,7 @@ final class ParallelTasks {
         rethrow();
     }
 
-    /** Calls a helper if there is a task for it besides that of the calling thread. */
+    /** Submits a helper if there are more waiting tasks than the calling thread is about to take. */
     private void maybeCallHelper() {
         synchronized (this) {
             if (helperIsComing || called == MAX_HELPERS || waiting.size() < 2) {
@@ -104,7 +107,10 @@ final class ParallelTasks {
         }
     }
 
-    /** Uses a monitor, because that also works on a full heap. An interrupt does not end the wait, and is kept. */
+    /**
+     * Waits until no task is running. It uses a monitor, which works even on a full heap. An interrupt is preserved but
+     * does not end the wait.
+     */
     private synchronized void awaitRunning() {
         boolean interrupted = false;
         while (running > 0) {

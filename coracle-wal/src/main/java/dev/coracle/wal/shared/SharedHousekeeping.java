@@ -11,12 +11,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frees the journal, in rounds. A round moves committed entries to their groups' files, one batch a turn, and writes
- * the summary. Released files are deleted at once, since a round needs space itself. This worker also does the
- * journal's own housekeeping.
+ * The background worker that compacts the shared journal in rounds. A round moves committed entries to their groups'
+ * files, one batch per iteration, and then writes a summary of the rest. Released files are deleted immediately,
+ * because a round itself needs disk space. This worker also runs the journal's own housekeeping.
  */
 final class SharedHousekeeping implements Agent {
-    /** Where the round is. The storage thread ends IDLE and WRITTEN, and this worker ends the others. */
+    /**
+     * The phase of the current round. The storage thread advances from IDLE and WRITTEN, and this worker from the other
+     * phases.
+     */
     enum Phase {
         IDLE,
         FILING,
@@ -27,7 +30,7 @@ final class SharedHousekeeping implements Agent {
     private static final Logger LOG = LoggerFactory.getLogger(SharedHousekeeping.class);
     private static final long RETRY_NANOS = 1_000_000_000;
 
-    /** Free space, the journal's last sync and its failure are polled. */
+    /** The interval for polling the free space, the journal's last sync, and the journal's failure. */
     private static final long POLL_NANOS = 100_000_000;
 
     private final Agent journalWork;
@@ -91,13 +94,13 @@ final class SharedHousekeeping implements Agent {
         wakeUp.run();
     }
 
-    /** Has the files deleted that a group has released, or all of them if its drop is durable. */
+    /** Schedules the deletion of a group's released files, or of all its files if it has been durably dropped. */
     void tidy(GroupLog group) {
         untidy.put(group.key(), group);
         wakeUp.run();
     }
 
-    /** Waits for the current turn, and prevents further ones. */
+    /** Stops this worker, waiting for the current iteration to finish. */
     synchronized void close() {
         closed = true;
     }
@@ -118,7 +121,10 @@ final class SharedHousekeeping implements Agent {
         return POLL_NANOS;
     }
 
-    /** Throws an {@link IllegalStateException}, caused by the {@link StorageException}, once the journal has failed. */
+    /**
+     * Runs one iteration. Once the journal has failed, it throws an {@link IllegalStateException} caused by the
+     * {@link StorageException}.
+     */
     @Override
     public synchronized int doWork(long nowNanos) {
         if (closed) {
@@ -139,7 +145,7 @@ final class SharedHousekeeping implements Agent {
     }
 
     private int turn(long nowNanos) {
-        // Read first: a round that is seen here began after its dropped groups were put into untidy.
+        // Read the phase first. A round seen here started after its dropped groups were added to untidy.
         Phase now = phase;
         int work = journalWork.doWork(nowNanos);
         for (Map.Entry<Long, GroupLog> next = untidy.pollFirstEntry(); next != null; next = untidy.pollFirstEntry()) {

@@ -13,10 +13,13 @@ import dev.coracle.wal.WalOptions;
  * @param minFilingBytes a group's committed entries stay in the summary while they are smaller than this together
  */
 public record SharedLogOptions(WalOptions journal, long summaryBytes, int fileBytes, int minFilingBytes) {
-    /** The journal's defaults, a summary every 32 MiB, and files of 8 MiB that grow by at least 2 KiB. */
+    /**
+     * The default options: the journal's defaults, a summary every 32 MiB, and entry files of 8 MiB that grow by at
+     * least 2 KiB at a time.
+     */
     public static final SharedLogOptions DEFAULTS = of(WalOptions.DEFAULTS, Long.MAX_VALUE);
 
-    /** Checks the numbers. */
+    /** Creates the options, and checks that all thresholds are positive. */
     public SharedLogOptions {
         requirePositive("summaryBytes", summaryBytes);
         requirePositive("fileBytes", fileBytes);

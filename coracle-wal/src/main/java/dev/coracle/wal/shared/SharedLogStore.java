@@ -28,7 +28,10 @@ import java.util.function.LongFunction;
  * cannot be replaced, and a commit index must not exceed the group's last index.
  */
 public final class SharedLogStore implements LogStore {
-    /** Only a round forgets dropped groups, and frees the journal of their entries. So this many of them begin one. */
+    /**
+     * The number of dropped groups that triggers a housekeeping round, because only a round removes their entries from
+     * the journal.
+     */
     private static final int DROPS_PER_ROUND = 64;
 
     private final WalLogStore wal;
@@ -44,7 +47,7 @@ public final class SharedLogStore implements LogStore {
      */
     private final Journal journal;
 
-    /** Whether a record was added since the last sync that {@link #sync} must not leave out. */
+    /** Whether a record was added since the last sync that {@link #sync} must make durable. */
     private boolean mustSync;
 
     /** The journal's weight when the current round began. */
@@ -53,7 +56,10 @@ public final class SharedLogStore implements LogStore {
     /** The groups that were dropped since the current round began. */
     private int drops;
 
-    /** How far housekeeping had come at the last refusal. It stands still if either it or the storage thread hangs. */
+    /**
+     * Housekeeping's progress counter when {@link #makeRoom} last refused a write. It stops increasing if housekeeping
+     * or the storage thread hangs.
+     */
     private volatile long filedAtRefusal;
 
     private boolean closed;
@@ -112,10 +118,10 @@ public final class SharedLogStore implements LogStore {
     }
 
     /**
-     * Returns what a group's log holds now, after making it durable. Any thread may call this, any number of times,
-     * while no replica of the group is writing. A group that has failed is usable again if its files are sound now.
+     * Syncs a group's log and returns its current contents. May be called repeatedly from any thread, while no replica
+     * of the group is writing. A failed group becomes usable again if its files are now intact.
      *
-     * @throws GroupStorageException if a file or the snapshot that the group needs is missing or damaged
+     * @throws GroupStorageException if a file or snapshot that the group needs is missing or damaged
      * @throws StorageException if the journal fails
      */
     public Recovered recoverGroup(long group) throws StorageException {
@@ -131,7 +137,7 @@ public final class SharedLogStore implements LogStore {
                 journal.abort();
                 throw e;
             }
-            // A replica takes all that it recovers for durable.
+            // Sync first, because a replica assumes that everything it recovers is durable.
             syncAll();
         }
         return reader.recover(log);
@@ -279,7 +285,7 @@ public final class SharedLogStore implements LogStore {
     /**
      * {@inheritDoc}
      *
-     * <p>A release has no record. Opening infers it from a missing file that a snapshot covers.
+     * <p>A release is not written to the journal. Opening infers it from a missing file that a snapshot covers.
      */
     @Override
     public synchronized void release(long group, long index) throws StorageException {

@@ -75,7 +75,10 @@ final class SnapshotView implements SnapshotStore {
         }
     }
 
-    /** Fails only its snapshot, as a full disk does. An exception from {@link #create} would stop the replica. */
+    /**
+     * A sink that fails when it is committed, as on a full disk. That fails only the snapshot, whereas an exception
+     * from {@link #create} would stop the replica.
+     */
     private record FailedSink(IOException cause) implements Sink {
         @Override
         public OutputStream data() {

@@ -22,7 +22,7 @@ import java.util.Map;
 final class Summary {
     private static final int VERSION = 1;
 
-    /** A span is read into one array. */
+    /** The maximum size of a span, which must fit into one array. */
     private static final long MAX_SPAN_BYTES = Integer.MAX_VALUE - 8;
 
     private Summary() {}
