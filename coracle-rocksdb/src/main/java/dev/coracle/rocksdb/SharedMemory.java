@@ -11,53 +11,41 @@ import org.rocksdb.LRUCache;
 import org.rocksdb.WriteBufferManager;
 
 /**
- * The memory outside the heap that all open state machines share. It is freed with the last of them, since nothing would free
- * it when their class loader is discarded.
+ * The native memory that all open state machines share. It is freed when the last one closes, because nothing would free it
+ * when their class loader is discarded. The class's lock guards all mutable fields.
  *
- * <p>RocksDB's manager of write buffers flushes only the database that is being written to, however little that one holds. So
- * it merely charges the buffers to the cache and is a last resort, and {@link #balance} chooses what is flushed.
+ * <p>RocksDB's write buffer manager flushes only the database that is being written to, however small its buffer is. The
+ * manager therefore only charges the buffers to the cache and acts as a last resort. {@link #balance} chooses what to flush.
  */
 final class SharedMemory {
-    /** The steps in which a write buffer grows. By default, one small row would take a whole MiB. */
+    /** The step by which a write buffer grows. With RocksDB's default, one small row would take a whole MiB. */
     static final long BLOCK_BYTES = 32 << 10;
 
-    private static final long TOTAL_BYTES = 96 << 20;
+    /** The open databases, each with the round in which its write buffer was last empty or flushed. */
+    private static final Map<StateDatabase, Long> EMPTIED = new LinkedHashMap<>();
 
-    /** Less than half of the total: from there on, the manager may begin to flush. */
-    private static final long BUFFER_BYTES = 40 << 20;
-
-    /** Guarded by the class, like {@link #users}. Null if there are no users. */
-    private static @Nullable SharedMemory current;
-
+    private static long budget = 96 << 20;
+    private static long round;
+    private static long stallsOfClosed;
     private static int users;
 
-    /**
-     * Has 8 parts: the write buffers are charged in pieces of 256 KiB, which would fill some of the default 64 completely. Indexes and
-     * filters have priority in a third of it, so that reads of many different rows do not displace them.
-     */
-    final LRUCache cache = new LRUCache(TOTAL_BYTES, 3, false, 1.0 / 3);
+    /** Null if there are no users. */
+    private static @Nullable SharedMemory current;
 
-    final WriteBufferManager buffers = new WriteBufferManager(TOTAL_BYTES, cache);
+    /**
+     * Has 8 shards, because write buffers are charged in chunks of 256 KiB, which would fill some of the default 64. Indexes
+     * and filters have priority in a third of the cache, so that reads of many different rows do not evict them.
+     */
+    final LRUCache cache = new LRUCache(budget, 3, false, 1.0 / 3);
+
+    final WriteBufferManager buffers = new WriteBufferManager(budget, cache);
     final BloomFilter filter = new BloomFilter();
 
-    /** The buffers of open databases, each with the round in which it was last empty or flushed. */
-    private final Map<Buffer, Long> emptied = new LinkedHashMap<>();
-
-    private long round;
-
-    /** The write buffer of one database. Any thread may call it. */
-    interface Buffer {
-        long sizeBytes();
-
-        /** Begins a flush, unless that would have to wait or would fail. Returns whether it did. */
-        boolean maybeFlush();
-    }
-
-    private record Held(Buffer buffer, long bytes, long rounds) {}
+    private record Held(StateDatabase database, long bytes, long rounds) {}
 
     private SharedMemory() {}
 
-    /** Each call needs one of {@link #release}. */
+    /** Each call must be matched by a call of {@link #release}. */
     static synchronized SharedMemory acquire() {
         if (current == null) {
             current = new SharedMemory();
@@ -77,25 +65,55 @@ final class SharedMemory {
         }
     }
 
-    synchronized void add(Buffer buffer) {
-        emptied.put(buffer, round);
+    static synchronized void setBudget(long bytes) {
+        if (users > 0 && bytes != budget) {
+            throw new IllegalStateException("memoryBytes: cannot change from " + budget + " to " + bytes
+                    + " while a database is open; set it before the first host or member starts");
+        }
+        budget = bytes;
     }
 
-    /** The buffer is not called any more once this returns. */
-    synchronized void remove(Buffer buffer) {
-        emptied.remove(buffer);
+    static synchronized long budget() {
+        return budget;
+    }
+
+    static synchronized long usedBytes() {
+        return current == null ? 0 : current.cache.getUsage();
+    }
+
+    /** Sums a numeric RocksDB property over the open databases. */
+    static synchronized long sum(String property) {
+        return EMPTIED.keySet().stream()
+                .mapToLong(database -> database.property(property))
+                .sum();
+    }
+
+    static synchronized long stalls() {
+        return stallsOfClosed
+                + EMPTIED.keySet().stream().mapToLong(StateDatabase::stalls).sum();
+    }
+
+    static synchronized void add(StateDatabase database) {
+        EMPTIED.put(database, round);
+    }
+
+    /** Once this method returns, the database is no longer called and may be closed. */
+    static synchronized void remove(StateDatabase database) {
+        EMPTIED.remove(database);
+        stallsOfClosed += database.stalls();
     }
 
     /**
-     * Flushes buffers until the rest fit. Those go first that have held the most for the longest: by size alone, many small idle
-     * ones would never go, and by age alone, each would write tiny files.
+     * Flushes write buffers until the rest fit, in the order of size times age. By size alone, small idle buffers would never
+     * be flushed. By age alone, every buffer would write tiny files.
      */
-    synchronized void balance() {
+    static synchronized void balance() {
         round++;
-        long excess = -BUFFER_BYTES;
+        // Less than half of the budget, at which the manager may start to flush.
+        long excess = -budget / 12 * 5;
         List<Held> held = new ArrayList<>();
-        for (Map.Entry<Buffer, Long> each : emptied.entrySet()) {
-            long bytes = each.getKey().sizeBytes();
+        for (Map.Entry<StateDatabase, Long> each : EMPTIED.entrySet()) {
+            long bytes = each.getKey().sharedBufferBytes();
             if (bytes == 0) {
                 each.setValue(round);
             } else {
@@ -106,9 +124,9 @@ final class SharedMemory {
         held.sort(Comparator.comparingDouble(one -> -(double) one.bytes * one.rounds));
         for (int i = 0; excess > 0; i++) {
             Held next = held.get(i);
-            // One that is busy keeps its age, and so is first again in the next round.
-            if (next.buffer.maybeFlush()) {
-                emptied.put(next.buffer, round);
+            // A busy database keeps its age, so it is first again in the next round.
+            if (next.database.maybeFlush()) {
+                EMPTIED.put(next.database, round);
             }
             excess -= next.bytes;
         }

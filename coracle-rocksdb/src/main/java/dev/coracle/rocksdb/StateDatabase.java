@@ -7,12 +7,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Map;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.rocksdb.Env;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
+import org.rocksdb.Priority;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -20,15 +23,18 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
-/** The open database of a state machine, with its native objects. The machine makes its calls one at a time. */
-final class StateDatabase implements SharedMemory.Buffer {
+/** The open database of a state machine, with its native objects. The machine calls one method at a time. */
+final class StateDatabase {
     private static final long MIB = 1 << 20;
 
-    /** How much is written between two looks at the shared memory. */
+    /** The bytes written between two checks of the shared memory. */
     private static final long BALANCE_BYTES = 256 << 10;
 
-    /** About what a write takes in the buffer besides its keys and values. */
+    /** The approximate buffer space that a write takes besides its keys and values. */
     private static final long OVERHEAD_BYTES = 64;
+
+    /** The minimum size of each of the process's thread pools for flushes and compactions. */
+    static volatile int backgroundThreads = 1;
 
     final Path directory;
     final StateOptions options;
@@ -38,13 +44,13 @@ final class StateDatabase implements SharedMemory.Buffer {
     private final ReadOptions scanning = new ReadOptions();
     private final ReadOptions uncached = new ReadOptions().setFillCache(false);
 
-    /** Held during a write. A flush would wait for one that is stalled, and so hold up another machine. */
+    /** Held during a write. A flush would wait for a stalled write, and block the machine that requested the flush. */
     private final Lock writing = new ReentrantLock();
 
-    /** Begins full, so that many machines that write little are noticed too. */
+    /** Starts at the limit, so that many machines that write little also trigger a check. */
     private long unbalancedBytes = BALANCE_BYTES;
 
-    /** A write, with the options that it has to use. */
+    /** A write, which must use the given options. */
     interface Change {
         void applyTo(RocksDB db, WriteOptions options) throws RocksDBException;
     }
@@ -59,8 +65,10 @@ final class StateDatabase implements SharedMemory.Buffer {
     }
 
     /** Opens a database, or creates it in an empty directory. */
-    @SuppressWarnings("ReferenceEquality") // A machine may bring a manager of its own.
     static StateDatabase open(Path directory, Consumer<Options> configure) throws IOException, RocksDBException {
+        Env.getDefault()
+                .incBackgroundThreadsIfNeeded(backgroundThreads, Priority.HIGH)
+                .incBackgroundThreadsIfNeeded(backgroundThreads, Priority.LOW);
         SharedMemory memory = SharedMemory.acquire();
         StateOptions options = StateOptions.defaults(memory);
         StateDatabase opened = null;
@@ -69,9 +77,7 @@ final class StateDatabase implements SharedMemory.Buffer {
                     options.setCreateIfMissing(files.allMatch(file -> file.endsWith(Directories.LOST_AND_FOUND))));
             options.makeSafe();
             opened = new StateDatabase(directory, options, RocksDB.open(options, directory.toString()), memory);
-            if (options.writeBufferManager() == memory.buffers) {
-                memory.add(opened);
-            }
+            SharedMemory.add(opened);
             return opened;
         } finally {
             if (opened == null) {
@@ -85,7 +91,7 @@ final class StateDatabase implements SharedMemory.Buffer {
         return db.newIterator(scanning);
     }
 
-    /** An iterator that does not displace what is cached. */
+    /** Returns an iterator that does not evict cached blocks. */
     RocksIterator newFullScan() {
         return db.newIterator(uncached);
     }
@@ -100,7 +106,7 @@ final class StateDatabase implements SharedMemory.Buffer {
         unbalancedBytes += bytes + OVERHEAD_BYTES;
         if (unbalancedBytes >= BALANCE_BYTES) {
             unbalancedBytes = 0;
-            memory.balance();
+            SharedMemory.balance();
         }
     }
 
@@ -114,21 +120,35 @@ final class StateDatabase implements SharedMemory.Buffer {
         }
     }
 
-    @Override
-    public long sizeBytes() {
+    /** The size of the active write buffer, or 0 if the machine has its own buffer manager. Thread-safe. */
+    @SuppressWarnings("ReferenceEquality") // Managers have no equality of their own.
+    long sharedBufferBytes() {
+        // The size property omits the unused rest of the last block.
+        return options.writeBufferManager() != memory.buffers || property("rocksdb.num-entries-active-mem-table") == 0
+                ? 0
+                : property("rocksdb.cur-size-active-mem-table") + SharedMemory.BLOCK_BYTES;
+    }
+
+    long property(String name) {
         try {
-            if (db.getLongProperty("rocksdb.num-entries-active-mem-table") == 0) {
-                return 0;
-            }
-            // The property leaves out the unused rest of the last block.
-            return db.getLongProperty("rocksdb.cur-size-active-mem-table") + SharedMemory.BLOCK_BYTES;
+            return db.getLongProperty(name);
         } catch (RocksDBException e) {
-            throw new IllegalStateException("RocksDB does not tell the size of its write buffer", e);
+            throw new IllegalStateException("RocksDB lacks the property " + name, e);
         }
     }
 
-    @Override
-    public boolean maybeFlush() {
+    /** How often RocksDB has slowed or stopped writes since the database was opened. Thread-safe. */
+    long stalls() {
+        try {
+            Map<String, String> counts = db.getMapProperty("rocksdb.cf-write-stall-stats");
+            return Long.parseLong(counts.get("total-delays")) + Long.parseLong(counts.get("total-stops"));
+        } catch (RocksDBException e) {
+            throw new IllegalStateException("RocksDB does not count write stalls", e);
+        }
+    }
+
+    /** Starts a flush unless it would have to wait or would fail, and returns whether it started. Thread-safe. */
+    boolean maybeFlush() {
         if (!writing.tryLock()) {
             return false;
         }
@@ -136,7 +156,7 @@ final class StateDatabase implements SharedMemory.Buffer {
             flush(false);
             return true;
         } catch (IOException | RocksDBException e) {
-            // This concerns the database's own machine, which learns of it at its next write or checkpoint.
+            // The database's own machine sees the failure at its next write or checkpoint.
             return false;
         } finally {
             writing.unlock();
@@ -152,8 +172,9 @@ final class StateDatabase implements SharedMemory.Buffer {
                     + " bytes are free, and a checkpoint needs " + needed + ". Nothing is lost; free space");
         }
         // Unless it may stall writes, a flush waits for compactions first.
-        try (FlushOptions atOnce = new FlushOptions().setAllowWriteStall(true).setWaitForFlush(wait)) {
-            db.flush(atOnce);
+        try (FlushOptions immediately =
+                new FlushOptions().setAllowWriteStall(true).setWaitForFlush(wait)) {
+            db.flush(immediately);
         }
     }
 
@@ -175,13 +196,13 @@ final class StateDatabase implements SharedMemory.Buffer {
 
     private void linkFiles(RocksDB.LiveFiles live, Path target) throws IOException {
         for (String file : live.files) {
-            String name = file.substring(1); // Each begins with a slash.
+            String name = file.substring(1); // Each name starts with a slash.
             Path from = directory.resolve(name);
             Path to = target.resolve(name);
             if (neverChanges(name)) {
                 linkOrCopy(from, to);
             } else if (name.startsWith("MANIFEST-")) {
-                // Compactions go on: they append to the manifest, and may point CURRENT to a new one.
+                // Compactions continue. They append to the manifest, and may point CURRENT to a new one.
                 try (FileChannel copy = FileChannel.open(Files.copy(from, to), StandardOpenOption.WRITE)) {
                     copy.truncate(live.manifestFileSize);
                 }
@@ -203,7 +224,7 @@ final class StateDatabase implements SharedMemory.Buffer {
         }
     }
 
-    /** Any thread may call this. */
+    /** Fails if the database has more than the default column family. Thread-safe. */
     void requireOneFamily() throws IOException, RocksDBException {
         int families = RocksDB.listColumnFamilies(options, directory.toString()).size();
         if (families > 1) {
@@ -213,7 +234,7 @@ final class StateDatabase implements SharedMemory.Buffer {
     }
 
     void close() {
-        memory.remove(this);
+        SharedMemory.remove(this);
         db.close();
         unlogged.close();
         scanning.close();

@@ -92,7 +92,8 @@ final class PropertyCheck {
 
     private static boolean isBoundElsewhere(Group group, ConfigurationPropertyName name) {
         return switch (group) {
-            case APPLICATION -> StoreRequested.isSetting(name) || HostProperties.isSetting(name);
+            case APPLICATION ->
+                StoreRequested.isSetting(name) || HostProperties.isSetting(name) || RocksDbProperties.isSetting(name);
             case STORE ->
                 Arrays.stream(StoreProperties.class.getRecordComponents())
                         .anyMatch(own -> name.equals(ConfigurationPropertyName.of(group.nameOf(own.getName()))));

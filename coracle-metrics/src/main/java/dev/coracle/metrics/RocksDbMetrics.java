@@ -1,0 +1,54 @@
+package dev.coracle.metrics;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.binder.MeterBinder;
+
+/**
+ * Reports the disk usage, memory usage and write stalls of all entity shards and RocksDB state machines of this process.
+ * Requires {@code coracle-rocksdb}, which {@code coracle-entities} includes.
+ */
+public final class RocksDbMetrics implements MeterBinder {
+    /** Called by reflection, so that this module does not require a library that is not a named module. */
+    private final Class<?> resources;
+
+    /**
+     * Creates the metrics. Register them with {@link #bindTo}, once per process.
+     *
+     * @throws IllegalStateException if {@code coracle-rocksdb} is missing
+     */
+    public RocksDbMetrics() {
+        try {
+            resources = Class.forName("dev.coracle.rocksdb.RocksDbResources");
+        } catch (ClassNotFoundException e) {
+            throw new IllegalStateException("RocksDbMetrics needs the dependency coracle-rocksdb", e);
+        }
+    }
+
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        gauge("disk", "diskBytes", "The size of RocksDB's table files.", registry);
+        gauge("cache", "cacheBytes", "The used part of RocksDB's memory budget.", registry);
+        gauge("cache.limit", "memoryBytes", "RocksDB's memory budget for its cache and write buffers.", registry);
+        gauge("write.buffer", "writeBufferBytes", "The size of RocksDB's write buffers.", registry);
+        FunctionCounter.builder("coracle.rocksdb.write.stalls", resources, unused -> read("writeStalls"))
+                .description("How often RocksDB slowed or stopped writes because its background work fell behind.")
+                .register(registry);
+    }
+
+    private void gauge(String name, String method, String description, MeterRegistry registry) {
+        Gauge.builder("coracle.rocksdb." + name, () -> read(method))
+                .description(description)
+                .baseUnit("bytes")
+                .register(registry);
+    }
+
+    private long read(String method) {
+        try {
+            return (long) resources.getMethod(method).invoke(null);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("RocksDbResources." + method + " failed", e);
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package dev.coracle.rocksdb;
+
+/**
+ * Configures and reports the native memory and the background threads that all entity shards and {@link RocksDbStateMachine}s
+ * of this process share. Call the setters before the first host or member starts. A {@link RocksDbLogStore} has its own memory.
+ */
+public final class RocksDbResources {
+    private RocksDbResources() {}
+
+    /**
+     * Sets the budget for the block cache and the write buffers together. The default is 96 MiB. Write buffers are flushed
+     * when they take about 40% of the budget.
+     *
+     * @throws IllegalArgumentException if the budget is less than 32 MiB
+     * @throws IllegalStateException if a database is already open with another budget
+     */
+    public static void setMemoryBytes(long bytes) {
+        if (bytes < 32 << 20) {
+            throw new IllegalArgumentException("memoryBytes: " + bytes + " must be at least 32 MiB");
+        }
+        SharedMemory.setBudget(bytes);
+    }
+
+    /**
+     * Sets the number of threads for flushes, and the same number for compactions. The default is 1 each. The number takes
+     * effect when the next database opens, and running threads are never removed.
+     *
+     * @throws IllegalArgumentException if the number is not from 1 to 64
+     */
+    public static void setBackgroundThreads(int threads) {
+        if (threads < 1 || threads > 64) {
+            throw new IllegalArgumentException("backgroundThreads: " + threads + " must be from 1 to 64");
+        }
+        StateDatabase.backgroundThreads = threads;
+    }
+
+    /** Returns the budget for the block cache and the write buffers together. */
+    public static long memoryBytes() {
+        return SharedMemory.budget();
+    }
+
+    /** Returns the used part of the memory budget, including the write buffers. */
+    public static long cacheBytes() {
+        return SharedMemory.usedBytes();
+    }
+
+    /** Returns the total size of the write buffers of all open databases. */
+    public static long writeBufferBytes() {
+        return SharedMemory.sum("rocksdb.size-all-mem-tables");
+    }
+
+    /** Returns the total size of the table files of all open databases. Files that only a checkpoint retains do not count. */
+    public static long diskBytes() {
+        return SharedMemory.sum("rocksdb.total-sst-files-size");
+    }
+
+    /** Returns how often RocksDB has slowed or stopped writes because flushes or compactions fell behind. */
+    public static long writeStalls() {
+        return SharedMemory.stalls();
+    }
+}
