@@ -2,6 +2,7 @@ package dev.coracle;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -19,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  * and {@link #close}. A member that receives a snapshot closes and reopens the state machine, so a query's result must
  * not refer to the storage engine, as an iterator would.
  *
- * <p>If disk I/O fails in {@code apply}, throw an {@link java.io.UncheckedIOException}. The member then stops without
- * attributing the failure to the command.
+ * <p>If disk I/O fails in {@code apply}, throw an {@link UncheckedIOException}. The member then stops without
+ * attributing the failure to the command. If disk I/O fails in a client's query, throw a {@link StorageFailedException}.
+ * The member then stops, and the client retries on the next leader. Any other exception fails only the query.
  *
  * <p>To migrate an in-memory state machine with a rolling upgrade, keep its {@link #snapshot} and {@link #restore}
  * methods. They are used until all members run a disk state machine.
@@ -94,6 +96,19 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
     @Override
     default void restore(InputStream in) throws IOException {
         throw new NotImplementedException("restore");
+    }
+
+    /**
+     * Signals that the machine cannot read or write its own files. Never throw it for a failure that a command or query itself
+     * causes, because a retried query would stop one member after another.
+     */
+    final class StorageFailedException extends UncheckedIOException {
+        private static final long serialVersionUID = 1L;
+
+        /** Creates an exception whose message tells the operator what failed and what to do. */
+        public StorageFailedException(String message, IOException cause) {
+            super(message, cause);
+        }
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.coracle.entities;
 
 import static dev.coracle.entities.Account.BOOKED;
+import static dev.coracle.entities.Account.BOOKINGS;
 import static dev.coracle.entities.Account.NOTES;
 import static dev.coracle.entities.Account.TYPE;
 import static dev.coracle.entities.Account.broken;
@@ -23,6 +24,8 @@ import dev.coracle.entities.Account.Run;
 import dev.coracle.testsupport.Ports;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +37,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -185,6 +189,37 @@ class RealHostsTest {
         assertThat(copy.find().join()).contains(new Account(51));
         assertThat(accounts.of("ann").find().join()).contains(new Account(1));
         assertThat(client.delete("copy").join()).isTrue();
+    }
+
+    @Test
+    void aLeaderThatCannotReadAFileStopsAndTheNextLeaderRunsTheQuery() throws Exception {
+        accounts.of("ann").call(new Open(7), Once.key("open")).join();
+        String shard = EntityAdmin.of(client, "accounts").inspect("ann").join().shard();
+        // Rows that no read has cached, and that fill most of the file.
+        accounts.of("ann")
+                .call(
+                        rule(account -> LongStream.range(0, 20_000)
+                                .forEach(n -> account.table(BOOKINGS).put(n, n))),
+                        Once.key("fill"))
+                .join();
+        int leader = (int) hosts[0].status(shard).orElseThrow().leader();
+        var replica = hosts[leader - 1].replicas().get(shard);
+        replica.snapshot().join();
+        try (Stream<Path> files = Files.walk(directory.resolve("host" + (leader - 1)))) {
+            for (Path table :
+                    files.filter(file -> file.toString().endsWith(".sst")).toList()) {
+                try (var file = new RandomAccessFile(table.toFile(), "rw")) {
+                    file.seek(file.length() / 100);
+                    file.write(new byte[16]);
+                }
+            }
+        }
+        replica.transferLeadership(leader).join();
+
+        assertThat(accounts.of("ann").query(new Bookings()).join()).hasSize(Page.MAX_LIMIT);
+
+        assertThat(replica.stopped().get(LIMIT.toSeconds(), TimeUnit.SECONDS).text())
+                .contains("a query could not read the state", "checksum mismatch");
     }
 
     @Test

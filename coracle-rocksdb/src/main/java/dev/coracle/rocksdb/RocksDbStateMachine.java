@@ -25,19 +25,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A state machine in RocksDB. A subclass writes {@code apply} and its queries with {@link #get}, {@link #put}, {@link #delete},
- * {@link #write} and {@link #scan}. These throw an {@link UncheckedIOException} if the disk fails, which {@code apply} must let
- * pass, and an {@link IllegalStateException} while the machine is closed. After a write or a command has met such a failure,
- * they all throw it until the machine is opened again, since the state may lack a change that other members have.
+ * A state machine that keeps its state in RocksDB. A subclass implements {@code apply} and its queries with {@link #get},
+ * {@link #put}, {@link #delete}, {@link #write} and {@link #scan}. A subclass whose commands have effects also implements
+ * {@link ActiveStateMachine}.
  *
- * <p>A subclass whose commands have effects also implements {@link ActiveStateMachine}.
+ * <p>These methods throw an {@link IllegalStateException} while the machine is closed, and a {@link StorageFailedException}
+ * if the disk fails. Do not catch the latter: it stops the member, so that other members take over. After a write or a command
+ * has failed that way, every call fails until the machine is reopened, because the state may lack a change.
  *
- * <p>All machines of a process share 96 MiB outside the heap, of which write buffers take about 40. There is only the default
- * column family; keep kinds of data apart by prefixes of their keys. A database with further families gets no checkpoint and
+ * <p>All machines of a process share one memory budget outside the heap; see {@link RocksDbResources}. Only the default column
+ * family is supported, so separate kinds of data by key prefixes. A database with more column families gets no checkpoint and
  * no digest.
  *
- * <p>On a full disk checkpoints fail, and commands are applied for as long as the write buffers have room. Then a write waits
- * for space, and stops the member after 30 seconds.
+ * <p>On a full disk, checkpoints fail, and commands are applied until the write buffers are full. A write then waits for free
+ * space, and stops the member after 30 seconds.
  *
  * @param <C> the commands
  * @param <R> the results; {@link Void} if there are none
@@ -45,7 +46,7 @@ import org.slf4j.LoggerFactory;
 public abstract class RocksDbStateMachine<C, R extends @Nullable Object> implements DiskStateMachine<C, R> {
     private static final Logger LOG = LoggerFactory.getLogger(RocksDbStateMachine.class);
 
-    /** RocksDB looks for free space every five seconds. */
+    /** RocksDB checks for free space every five seconds. */
     private static final int FULL_DISK_SECONDS = 30;
 
     private final Set<Pin> pins = ConcurrentHashMap.newKeySet();
@@ -61,18 +62,18 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     /** Adds changes to a batch. */
     @FunctionalInterface
     public interface Changes {
-        /** Adds them; the batch is valid only during the call. */
+        /** Adds the changes to the batch, which is valid only during this call. */
         void addTo(WriteBatch batch) throws RocksDBException;
     }
 
     /** Writes a pinned state. */
     @FunctionalInterface
     public interface RowWriter {
-        /** Writes the rows of an iterator that stands at the first one. It must not use the machine, which has moved on. */
+        /** Writes the rows of an iterator that is at the first row. Must not use the machine, which may have changed since. */
         void write(RocksIterator rows, DataOutputStream out) throws IOException;
     }
 
-    /** A machine that is not open yet. */
+    /** Creates a closed machine. The member opens it. */
     protected RocksDbStateMachine() {
         // This can take seconds, which in open would count as a hang.
         try {
@@ -151,7 +152,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
                 : apply(command);
     }
 
-    /** The value at a key, or null. */
+    /** Returns the value at a key, or null if there is none. */
     protected final synchronized byte @Nullable [] get(byte[] key) {
         try {
             return db().get(key);
@@ -171,8 +172,8 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Writes several changes in one call, or those that only a batch offers, such as the deletion of a range. A single deletion
-     * is written as an ordinary one.
+     * Writes several changes atomically. A batch also offers further operations, such as {@code deleteRange}. A {@code
+     * singleDelete} is written as an ordinary deletion.
      *
      * @throws IllegalArgumentException if a range ends before it starts, or if the options do not allow a change, such as a merge
      *     without a merge operator. Nothing was written then, on any member, so {@code apply} may refuse the command
@@ -200,7 +201,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * The database, for what the other methods do not offer. Use it only within the current command or query, and close its
+     * Returns the database, for reads that the other methods do not offer. Use it only within the current command or query, and close its
      * iterators there: their use after the machine has closed crashes the JVM. Change rows only with the other methods: here
      * nothing checks a batch, and one that RocksDB cannot insert stops the member at its next write.
      */
@@ -215,7 +216,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         return pin;
     }
 
-    /** All keys and values in their order. */
+    /** Pins all keys and values, in key order. */
     @Override
     public Optional<PinnedState> digest() {
         return Optional.of(pin((rows, out) -> {
@@ -272,7 +273,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
     }
 
-    /** A database that is read-only for lack of space refuses a change as a whole, so it can be repeated. */
+    /** A database that is read-only for lack of space refuses a change as a whole, so the change can be retried. */
     private synchronized void change(StateDatabase.Change change, long bytes) {
         for (int seconds = 0; ; seconds++) {
             StateDatabase database = opened();
@@ -302,7 +303,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
     }
 
-    /** For a call that has changed nothing. Outside a command it harms only its caller. */
+    /** Translates the failure of a call that changed nothing. Outside a command, the database remains usable. */
     private RuntimeException failed(RocksDBException e) {
         Path directory = opened().directory;
         if (Statuses.isMisuse(e)) {
@@ -310,7 +311,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
         return Thread.currentThread().equals(applying)
                 ? broke(directory, e)
-                : new UncheckedIOException(explain(directory, e), new IOException(e));
+                : new StorageFailedException(explain(directory, e), new IOException(e));
     }
 
     private UncheckedIOException broke(Path directory, RocksDBException e) {
@@ -319,7 +320,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
                         + " takes no more writes, because it could not insert this one, or an earlier"
                         + " one that was made with db() (" + e.getMessage() + "). Correct the state machine"
                 : explain(directory, e);
-        UncheckedIOException failure = new UncheckedIOException(text, new IOException(e));
+        UncheckedIOException failure = new StorageFailedException(text, new IOException(e));
         broken = failure;
         return failure;
     }
@@ -339,7 +340,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         return "RocksDB cannot use " + directory + cause + "Check the disk and the permissions, then start again";
     }
 
-    /** An iterator, which sees the rows as they were when it was made. */
+    /** Pins the rows with an iterator, which sees them as they were at its creation. */
     private final class Pin implements PinnedState {
         private final StateDatabase database;
         private final RowWriter writer;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.coracle.CommandRefusedException;
+import dev.coracle.DiskStateMachine;
 import dev.coracle.EntryInfo;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -25,9 +26,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactionStyle;
+import org.rocksdb.Env;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.PlainTableConfig;
+import org.rocksdb.Priority;
 import org.rocksdb.RemoveEmptyValueCompactionFilter;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
@@ -109,7 +112,7 @@ class RocksDbLimitsTest {
     }
 
     @Test
-    void aFailedReadFailsItsCommandButAQueryHarmsNoOther() throws Exception {
+    void aFailedReadFailsItsCommandButLeavesTheDatabaseUsable() throws Exception {
         Table table = open(options -> options.setEnableBlobFiles(true));
         table.put("a", "x".repeat(100));
         table.checkpoint(root.resolve("checkpoint"));
@@ -120,7 +123,9 @@ class RocksDbLimitsTest {
             Files.write(blob, new byte[(int) Files.size(blob)]);
         }
 
-        assertThatThrownBy(() -> table.get("a")).hasMessageContaining("is damaged");
+        assertThatThrownBy(() -> table.get("a"))
+                .isInstanceOf(DiskStateMachine.StorageFailedException.class)
+                .hasMessageContaining("is damaged");
         assertThat(table.apply(() -> table.put("b", ""), ENTRY)).isTrue();
         assertThatThrownBy(() -> table.apply(() -> assertThatThrownBy(() -> table.get("a")), ENTRY))
                 .isInstanceOf(UncheckedIOException.class)
@@ -215,6 +220,45 @@ class RocksDbLimitsTest {
         assertThat(managers.get(0).isOwningHandle()).isTrue();
         second.close();
         assertThat(managers.get(0).isOwningHandle()).isFalse();
+    }
+
+    @Test
+    void theBudgetBoundsTheWriteBuffersAndCannotChangeWhileItIsInUse() throws Exception {
+        long before = RocksDbResources.memoryBytes();
+        RocksDbResources.setMemoryBytes(32 << 20);
+        RocksDbResources.setBackgroundThreads(2);
+        try {
+            fill(open(options -> {}), 10_000);
+            fill(open(options -> {}), 10_000);
+
+            assertThat(SharedMemory.sum("rocksdb.block-cache-capacity")).isEqualTo(2 * (32 << 20));
+            assertThat(SharedMemory.sum("rocksdb.cur-size-active-mem-table")).isLessThan(14 << 20);
+            assertThat(Env.getDefault().getBackgroundThreads(Priority.LOW)).isGreaterThanOrEqualTo(2);
+            assertThat(Env.getDefault().getBackgroundThreads(Priority.HIGH)).isGreaterThanOrEqualTo(2);
+            assertThatThrownBy(() -> RocksDbResources.setMemoryBytes(before))
+                    .hasMessageContaining("while a database is open");
+        } finally {
+            close();
+            RocksDbResources.setMemoryBytes(before);
+        }
+    }
+
+    @Test
+    void usageIsReportedAndStallsOutliveTheirDatabase() throws Exception {
+        Table table =
+                open(options -> options.setLevel0FileNumCompactionTrigger(1).setLevel0SlowdownWritesTrigger(1));
+        long stalls = RocksDbResources.writeStalls();
+        fill(table, 1_000);
+        assertThat(RocksDbResources.writeBufferBytes()).isGreaterThan(1_000_000);
+        assertThat(RocksDbResources.cacheBytes()).isGreaterThan(1_000_000);
+        table.checkpoint(root.resolve("checkpoint"));
+        assertThat(RocksDbResources.diskBytes()).isPositive();
+
+        table.close();
+
+        assertThat(RocksDbResources.diskBytes()).isZero();
+        assertThat(RocksDbResources.cacheBytes()).isZero();
+        assertThat(RocksDbResources.writeStalls()).isGreaterThan(stalls);
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
+import dev.coracle.DiskStateMachine;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.DecidingStateMachine;
@@ -16,6 +17,7 @@ import dev.coracle.internal.request.WaitingReply;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
+import dev.coracle.node.StorageException;
 import java.time.Duration;
 import java.util.NavigableSet;
 import java.util.TreeSet;
@@ -161,7 +163,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                             : ask(bytes, leftNanos),
                     query);
         } catch (ApplicationCode.FailedException e) {
-            reply.failed(refusal(e.thrown()));
+            fail(reply, e.thrown(), false);
             return;
         }
         if (answer.isDone() && !answer.isCompletedExceptionally()) {
@@ -176,8 +178,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             if (failure == null) {
                 reply.done(result);
             } else {
-                // A failure after the deadline, or during shutdown, is not a refusal by the state machine.
-                reply.failed(isOver(waiting) ? notAnswered() : refusal(failure));
+                fail(reply, failure, isOver(waiting));
             }
         });
         scheduleCheck();
@@ -196,15 +197,25 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                 + machine.getClass().getName() + " implement QueryableStateMachine");
     }
 
-    private static Failure refusal(Throwable thrown) {
+    private void fail(Reply<R> reply, Throwable thrown, boolean isOver) {
         Throwable cause = thrown instanceof CompletionException wrapper && wrapper.getCause() != null
                 ? wrapper.getCause()
                 : thrown;
-        return Replies.failure(
-                Failure.Kind.COMMAND_REFUSED,
-                cause instanceof CommandRefusedException refusal
-                        ? refusal.getMessage()
-                        : Refusal.HARMFUL_QUERY.words() + "threw: " + ApplicationCode.describe(cause));
+        if (cause instanceof DiskStateMachine.StorageFailedException) {
+            // Reply first, so that the client learns that it may retry at another member.
+            String text = "a query could not read the state: " + cause.getMessage();
+            reply.failed(Replies.failure(Failure.Kind.STOPPED, text));
+            node.fail(new StorageException(text, cause));
+        } else if (isOver) {
+            // A failure after the deadline, or during shutdown, is not a refusal by the state machine.
+            reply.failed(notAnswered());
+        } else {
+            reply.failed(Replies.failure(
+                    Failure.Kind.COMMAND_REFUSED,
+                    cause instanceof CommandRefusedException refusal
+                            ? refusal.getMessage()
+                            : Refusal.HARMFUL_QUERY.words() + "threw: " + ApplicationCode.describe(cause)));
+        }
     }
 
     private Unanswered add(long deadlineNanos, Reply<R> reply) {

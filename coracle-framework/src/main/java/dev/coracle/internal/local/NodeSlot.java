@@ -49,6 +49,11 @@ public final class NodeSlot {
         return lifecycle.hasStopped();
     }
 
+    /** Stops the member because of a failure. */
+    public void fail(Throwable cause) {
+        lifecycle.fail(cause);
+    }
+
     /** Returns the failure for a request that arrives before the node starts or after it stops. */
     public Failure notRunning() {
         StopReason reason = lifecycle.stopReason();

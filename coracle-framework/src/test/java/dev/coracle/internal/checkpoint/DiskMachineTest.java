@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.Cluster;
 import dev.coracle.ClusterClient;
 import dev.coracle.Codec;
+import dev.coracle.DiskStateMachine;
 import dev.coracle.Inspector;
 import dev.coracle.Internals;
 import dev.coracle.Journal;
+import dev.coracle.QueryableStateMachine;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.StartException;
@@ -433,6 +435,26 @@ class DiskMachineTest {
         var unused = raft.propose("one");
 
         assertThat(raft.stopped().join().text()).contains("must not be skipped").doesNotContain("skipEntry");
+    }
+
+    @Test
+    void onlyAFailureOfTheStorageInAQueryStopsTheMember() throws Exception {
+        class Unreadable extends FileJournal implements QueryableStateMachine<String, Long> {
+            @Override
+            public Long query(String query) {
+                IOException cause = new IOException("Input/output error");
+                throw query.equals("disk")
+                        ? new DiskStateMachine.StorageFailedException("check the disk", cause)
+                        : new UncheckedIOException(cause);
+            }
+        }
+        var raft = start("a", new Unreadable());
+        assertThatThrownBy(raft.query("own", Duration.ofSeconds(30))::join).hasMessageContaining("the query threw");
+        assertThat(raft.propose("one").join()).isOne();
+
+        assertThatThrownBy(raft.query("disk", Duration.ofSeconds(30))::join).hasMessageNotContaining("the query threw");
+
+        assertThat(raft.stopped().join().text()).isEqualTo("a query could not read the state: check the disk");
     }
 
     @Test

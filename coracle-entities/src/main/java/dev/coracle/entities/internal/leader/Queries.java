@@ -10,7 +10,7 @@ import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rule.RuleRunner;
 import dev.coracle.entities.internal.schema.Values;
 
-/** Answers from the applied rows, so nobody sees a batch that may still be rejected. */
+/** Runs reads on the applied rows, so that no caller sees a batch that may still be rejected. */
 public record Queries(Values<?> states, RuleRunner<?> rules, RowSource applied) {
     public Answer answer(Input request) {
         if (request instanceof Input.Ask ask) {
