@@ -9,20 +9,18 @@ import dev.coracle.entities.internal.schema.Schema;
 import dev.coracle.node.StorageException;
 import dev.coracle.rocksdb.RocksDbStateMachine;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Options;
-import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
-import org.rocksdb.Slice;
+import org.rocksdb.TablePropertiesCollectorFactory;
 
-/** A shard in RocksDB. */
+/** An entity shard that stores its rows in RocksDB. */
 final class RocksShard extends RocksDbStateMachine<Input, Answer> implements ShardMachine {
     private final ShardState state;
+    private final RangeScanner scanner = new RangeScanner();
 
     RocksShard(Schema<?> schema, String group, Neighbours neighbours) {
         state = new ShardState(schema, group, new DiskRows(), neighbours);
@@ -33,10 +31,15 @@ final class RocksShard extends RocksDbStateMachine<Input, Answer> implements Sha
         return state;
     }
 
-    /** Most lookups of request keys, timers and lines find nothing, which a filter tells without a search of the write buffer. */
     @Override
     protected void configure(Options options) {
+        // Most lookups of request keys and timers find nothing. A filter saves them the search of the write buffer.
         options.setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.005);
+        // Compacts long runs of tombstones that no scan has met, as on a follower, whose first scan as leader would be
+        // slow.
+        try (var compactor = TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(50_000, 25_000, 0)) {
+            options.setTablePropertiesCollectorFactory(List.of(compactor));
+        }
     }
 
     @Override
@@ -62,24 +65,16 @@ final class RocksShard extends RocksDbStateMachine<Input, Answer> implements Sha
             return RocksShard.this.get(key);
         }
 
-        /** Both bounds keep RocksDB from stepping over deleted rows outside the range. The lock keeps the database open. */
+        /** The lock keeps the database open, and keeps writes out of the ranges that the scan has found empty. */
         @Override
         public void scan(byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor) {
             synchronized (RocksShard.this) {
-                try (Slice low = new Slice(from);
-                        Slice high = new Slice(end);
-                        ReadOptions bounds =
-                                new ReadOptions().setIterateLowerBound(low).setIterateUpperBound(high);
-                        RocksIterator rows = db().newIterator(bounds)) {
-                    Runnable begin = descending ? rows::seekToLast : rows::seekToFirst;
-                    Runnable step = descending ? rows::prev : rows::next;
-                    begin.run();
-                    while (rows.isValid() && visitor.test(rows.key(), rows.value())) {
-                        step.run();
+                try {
+                    for (RangeScanner.Range empty : scanner.scan(db(), from, end, descending, visitor)) {
+                        RocksShard.this.write(batch -> batch.deleteRange(empty.from(), empty.end()));
                     }
-                    rows.status();
                 } catch (RocksDBException e) {
-                    throw new UncheckedIOException(
+                    throw new StorageFailedException(
                             "RocksDB cannot read " + db().getName() + " (" + e.getMessage()
                                     + "). Check the disk, then restart or repair this replica",
                             new IOException(e));
