@@ -20,11 +20,11 @@ import org.springframework.web.bind.annotation.ControllerAdvice;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 
 /**
- * Answers a web request that ended in a {@link RaftException} by a problem detail (RFC 9457) that says what the caller may
- * conclude. A handler of the application goes first.
+ * Turns a {@link RaftException} from a controller into a problem detail (RFC 9457) that tells the caller whether to retry. The
+ * application's own exception handlers take precedence.
  *
- * <p>The exception's own text is for operators and may name members and their addresses, so it is logged and not answered. The
- * text by which the application refused a command is for the caller.
+ * <p>The exception's message is meant for operators and may contain members' addresses, so it is only logged. The reason for
+ * which the application refused a command is returned to the caller.
  */
 @ControllerAdvice
 @Order(Ordered.LOWEST_PRECEDENCE)
@@ -34,7 +34,7 @@ class RaftExceptionAdvice {
 
     private static final long LOG_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** Members of all versions report a query that threw, hung or cannot run as a refusal, which only its text tells from the application's. */
+    /** Members report a broken query as a refusal. Only the message distinguishes it from a refusal by the application. */
     private static final Pattern BROKEN_QUERY = Pattern.compile(
             "the query (threw: |.*, so it is not repeated at another member)|the state machine does not support client queries");
 
@@ -44,10 +44,10 @@ class RaftExceptionAdvice {
     private final Map<RaftException.Kind, Long> loggedNanos = new EnumMap<>(RaftException.Kind.class);
 
     /**
-     * Answers what a controller threw.
+     * Builds the response for an exception from a controller.
      *
-     * @param thrown the exception with all that it is wrapped in
-     * @param failure the first one of them that is a {@code RaftException}
+     * @param thrown the outermost exception
+     * @param failure the first {@code RaftException} in its chain of causes
      * @throws Exception {@code thrown}, if the application has wrapped the failure in an exception with a meaning of its own
      */
     @ExceptionHandler(RaftException.class)
@@ -58,7 +58,7 @@ class RaftExceptionAdvice {
         ProblemDetail problem = report(failure);
         problem.setProperty("kind", failure.kind());
         problem.setProperty("certainty", failure.certainty());
-        // Named here, or else a browser, which accepts no JSON, would get another status.
+        // Without an explicit content type, a browser that accepts no JSON would get another status.
         ResponseEntity.BodyBuilder answer =
                 ResponseEntity.status(problem.getStatus()).contentType(MediaType.APPLICATION_PROBLEM_JSON);
         if (failure.certainty() == RaftException.Certainty.RETRY) {
@@ -67,7 +67,7 @@ class RaftExceptionAdvice {
         return answer.body(problem);
     }
 
-    /** Answers a key that the caller has sent and that breaks the rules, unless the application has wrapped that failure. */
+    /** Responds with 400 to an invalid request key, unless the application has wrapped the exception. */
     @ExceptionHandler(Once.InvalidKeyException.class)
     ResponseEntity<ProblemDetail> answerKey(Exception thrown, Once.InvalidKeyException failure) throws Exception {
         return unlessWrapped(thrown, failure, badRequest(failure));
@@ -87,11 +87,13 @@ class RaftExceptionAdvice {
                 .body(problem);
     }
 
-    /** Logs what is for operators, and returns what is for the caller. */
+    /** Logs the details for operators, and returns the problem detail for the caller. */
     ProblemDetail report(RaftException failure) {
         if ((isBrokenQuery(failure) || !(failure.getCause() instanceof CommandRefusedException))
                 && isTimeToLog(failure.kind())) {
-            LogFactory.getLog(RaftExceptionAdvice.class).warn("a request has failed: " + failure.getMessage());
+            // The message may quote a caller's input, which must not start a log line or control a terminal.
+            String line = ("a request has failed: " + failure.getMessage()).replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", " ");
+            LogFactory.getLog(RaftExceptionAdvice.class).warn(line);
         }
         return problemOf(failure);
     }

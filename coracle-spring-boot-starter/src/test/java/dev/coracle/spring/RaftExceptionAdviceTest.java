@@ -1,6 +1,7 @@
 package dev.coracle.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.asyncDispatch;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.get;
 
@@ -8,6 +9,7 @@ import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.Raft;
+import dev.coracle.RaftException;
 import dev.coracle.RaftException.Certainty;
 import dev.coracle.RaftException.Kind;
 import dev.coracle.effects.Once;
@@ -58,11 +60,21 @@ class RaftExceptionAdviceTest {
         raft.close();
     }
 
+    @Test
+    void aCallersTextCannotStartALogLine() {
+        try (Warnings warnings = new Warnings()) {
+            new RaftExceptionAdvice()
+                    .report(RaftException.of(catchThrowable(raft.query(1L, Duration.ofSeconds(30))::join)));
+
+            assertThat(warnings.lines).anyMatch(line -> line.endsWith("secret forged [2J"));
+        }
+    }
+
     static final class BrokenQueries extends Sum implements QueryableStateMachine<Long, Long> {
         @Override
         public Long query(Long question) {
             throw question == 1
-                    ? new ClassCastException("secret")
+                    ? new ClassCastException("secret\nforged\u001b[2J")
                     : new CommandRefusedException("the query is too wide");
         }
     }

@@ -72,6 +72,19 @@ public final class Texts {
         return text.replaceAll("\\p{Cc}", " ");
     }
 
+    /** Returns the throwable, or a copy without control characters and suppressed exceptions. Messages may quote a caller. */
+    public static Throwable loggable(Throwable thrown, int maxCauses) {
+        Throwable cause = thrown.getCause();
+        Throwable safeCause = cause == null || maxCauses == 0 ? null : loggable(cause, maxCauses - 1);
+        String text = thrown + " " + thrown.getMessage();
+        if (oneLine(text).equals(text) && Objects.equals(cause, safeCause) && thrown.getSuppressed().length == 0) {
+            return thrown;
+        }
+        Throwable copy = new Throwable(oneLine(thrown.toString()), safeCause);
+        copy.setStackTrace(thrown.getStackTrace());
+        return copy;
+    }
+
     /** The result is valid Unicode, so it can always be encoded. */
     public static String shortened(String text, int maxChars) {
         return new String(

@@ -139,7 +139,7 @@ public final class RuleRunner<S> {
             String text = "a rule of \"" + group + "\" threw for " + Texts.quoted(key) + ", and has changed nothing ("
                     + failures + " since the start)";
             try {
-                LOG.warn(text, thrown);
+                LOG.warn(text, Texts.loggable(thrown, 8));
             } catch (Throwable unprintable) {
                 LOG.warn("{}: {}", text, thrown.getClass().getName());
             }
