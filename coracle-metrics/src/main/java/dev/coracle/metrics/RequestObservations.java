@@ -5,30 +5,53 @@ import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes each request an observation of Micrometer with the name {@code coracle.request}, and so a span of its caller's trace. Give it
- * to the {@code requestObserver} of a member, a host or a client, also of a store. Thread-safe.
+ * Records each request as a Micrometer observation named {@code coracle.request}, and therefore as a span of its caller's trace.
+ * Pass it to the {@code requestObserver} method of the builder of a member, host or client. Thread-safe.
  *
- * <p>The keys {@code coracle.kind} and {@code coracle.outcome} have few values. {@code coracle.group}, {@code coracle.leader} and
- * {@code coracle.tries} are for traces only. An observation stops on one of Coracle's threads, so its handlers must not block.
+ * <p>The keys {@code coracle.kind} and {@code coracle.outcome} have low cardinality. {@code coracle.group},
+ * {@code coracle.leader} and {@code coracle.tries} are for traces only.
+ *
+ * <p>An observation starts on the caller's thread. Its events and its stop are reported on a background thread, so a handler
+ * that blocks there delays no request. While 10,000 reports are waiting, new requests are not observed.
  */
 public final class RequestObservations implements RequestObserver {
     private static final String OUTCOME = "coracle.outcome";
 
-    /** A lock may be tried for as long as an outage lasts. */
+    /** Limits the events of a request, because a lock is retried for as long as an outage lasts. */
     private static final int MAX_EVENTS = 100;
 
-    private final ObservationRegistry registry;
+    private static final int MAX_BACKLOG = 10_000;
 
-    /** Reports to a registry. */
+    private final ObservationRegistry registry;
+    private final Set<String> warnings = ConcurrentHashMap.newKeySet();
+
+    /** One thread keeps the reports in order. {@link #onStart} bounds the queue, so that every started observation stops. */
+    private final ThreadPoolExecutor reporter =
+            new ThreadPoolExecutor(0, 1, 5, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
+                Thread thread = new Thread(null, task, "coracle-observations", 0, false);
+                thread.setDaemon(true);
+                return thread;
+            });
+
+    /** Creates an observer that reports to the given registry. */
     public RequestObservations(ObservationRegistry registry) {
         this.registry = Objects.requireNonNull(registry, "registry");
     }
 
     @Override
     public RequestObserver.@Nullable Trace onStart(RequestObserver.Kind kind, String group) {
+        if (reporter.getQueue().size() >= MAX_BACKLOG) {
+            warnOnce("an observation handler is too slow, so some requests are not observed; export in batches", null);
+            return null;
+        }
         Observation observation = Observation.createNotStarted("coracle.request", registry);
         if (observation.isNoop()) {
             return null;
@@ -41,7 +64,24 @@ public final class RequestObservations implements RequestObserver {
                 .start());
     }
 
-    private static final class Running implements RequestObserver.Trace {
+    private void report(Runnable call) {
+        reporter.execute(() -> {
+            try {
+                call.run();
+            } catch (Throwable thrown) {
+                warnOnce(
+                        "an observation handler threw; requests continue, and further failures are not logged", thrown);
+            }
+        });
+    }
+
+    private void warnOnce(String text, @Nullable Throwable cause) {
+        if (warnings.add(text)) {
+            System.getLogger(RequestObservations.class.getName()).log(System.Logger.Level.WARNING, text, cause);
+        }
+    }
+
+    private final class Running implements RequestObserver.Trace {
         private final Observation observation;
         private long leader;
         private long retries;
@@ -58,12 +98,17 @@ public final class RequestObservations implements RequestObserver {
         @Override
         public void onRetry(String reason) {
             if (++retries <= MAX_EVENTS) {
-                observation.event(Observation.Event.of("retry", "retry after " + reason));
+                Observation.Event event = Observation.Event.of("retry", "retry after " + reason);
+                report(() -> observation.event(event));
             }
         }
 
         @Override
         public void onEnd(String outcome) {
+            report(() -> stop(outcome));
+        }
+
+        private void stop(String outcome) {
             observation
                     .lowCardinalityKeyValue(OUTCOME, outcome)
                     .highCardinalityKeyValue("coracle.leader", leader == 0 ? "none" : Long.toUnsignedString(leader))
@@ -75,7 +120,7 @@ public final class RequestObservations implements RequestObserver {
         }
     }
 
-    /** Stands for the request's own exception, whose text may have the application's data. */
+    /** Replaces the request's own exception, whose message may contain the application's data. */
     private static final class RequestFailedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

@@ -42,6 +42,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -266,15 +267,19 @@ class RequestObservationsTest {
 
     @Test
     void aHandlerThatThrowsFailsNoRequest() throws Exception {
-        handle(new Handler() {
+        CountDownLatch stopped = new CountDownLatch(1);
+        ObservationRegistry own = ObservationRegistry.create();
+        own.observationConfig().observationHandler(new Handler() {
             @Override
             public void onStop(Observation.Context context) {
+                stopped.countDown();
                 throw new AssertionError("broken handler");
             }
         });
-        try (var raft = member().start()) {
+        try (var raft = member().requestObserver(new RequestObservations(own)).start()) {
             assertThat(raft.propose("first").join()).isEqualTo("first");
-            handle(new Handler() {
+            stopped.await();
+            own.observationConfig().observationHandler(new Handler() {
                 @Override
                 public void onStart(Observation.Context context) {
                     throw new AssertionError("broken handler");
@@ -282,7 +287,38 @@ class RequestObservationsTest {
             });
             assertThat(raft.propose("second").join()).isEqualTo("second");
         }
-        spans.clear();
+    }
+
+    @Test
+    void aHandlerThatBlocksDelaysNoRequestAndItsBacklogIsBounded() throws Exception {
+        Semaphore exporter = new Semaphore(0);
+        Semaphore stopped = new Semaphore(0);
+        ObservationRegistry own = ObservationRegistry.create();
+        own.observationConfig().observationHandler(new Handler() {
+            @Override
+            public void onStop(Observation.Context context) {
+                exporter.acquireUninterruptibly();
+                stopped.release();
+            }
+        });
+        RequestObservations blocked = new RequestObservations(own);
+        try (var raft = member().requestObserver(blocked).start()) {
+            assertThat(raft.propose("first").join()).isEqualTo("first");
+            assertThat(raft.propose("second").join()).isEqualTo("second");
+        }
+        int observed = 2;
+        for (int i = 0; i < 20_000; i++) {
+            RequestObserver.Trace trace = blocked.onStart(RequestObserver.Kind.COMMAND, "echo");
+            if (trace != null) {
+                trace.onEnd(RequestObserver.Trace.OK);
+                observed++;
+            }
+        }
+        assertThat(observed).isBetween(10_000, 10_001);
+
+        exporter.release(observed);
+        stopped.acquire(observed);
+        assertThat(blocked.onStart(RequestObserver.Kind.COMMAND, "echo")).isNotNull();
     }
 
     @Test
