@@ -1,5 +1,6 @@
 # Nightly backups of the store in store-kubernetes.yaml, kept for two weeks. For another cluster, change MEMBERS and the pod's
 # label, which its network policy must admit. Set `image` to the cluster's version of Coracle.
+# The backups are compressed: run `gunzip FILE.backup.gz` before you restore or inspect one.
 
 # Choose a storage class that does not fail together with the members' volumes.
 apiVersion: v1
@@ -53,11 +54,13 @@ spec:
                   set -euo pipefail
                   umask 077
                   cd "$FOLDER"
+                  # Free space first, but keep the newest backup in case this run fails too.
+                  newest=$(find . -maxdepth 1 -name '*.backup.gz' -printf '%f\n' | sort | tail -n 1)
+                  find . -maxdepth 1 -name '*.backup.gz' ! -name "$newest" -mtime +13 -delete
                   coracle cluster backup - --at "$MEMBERS" --timeout 60s | gzip >unfinished
                   sync unfinished
                   mv unfinished "$(date -u +%Y%m%dT%H%M%SZ).backup.gz"
                   sync .
-                  find . -maxdepth 1 -name '*.backup.gz' -mtime +13 -delete
               resources:
                 requests: {cpu: 250m, memory: 512Mi}
                 limits: {memory: 512Mi}

@@ -163,14 +163,20 @@ class DeploymentTest {
         Map<?, ?> pod = at(spec("backup-kubernetes.yaml", "CronJob"), "jobTemplate", "spec", "template", "spec");
         Map<?, ?> container = (Map<?, ?>) ((List<?>) pod.get("containers")).get(0);
         Path folder = Files.createDirectory(root.resolve("backups"));
-        Files.setLastModifiedTime(Files.createFile(folder.resolve("old.backup.gz")), FileTime.fromMillis(0));
+        for (String name : List.of("1.backup.gz", "2.backup.gz")) {
+            Files.setLastModifiedTime(Files.createFile(folder.resolve(name)), FileTime.fromMillis(0));
+        }
         List<String> command = new ArrayList<>(List.of("env", "FOLDER=" + folder, "MEMBERS=" + member.host + ":60061"));
         ((List<?>) container.get("command")).forEach(word -> command.add(word.toString()));
         Path log = root.resolve("backup.log");
 
         assertThat(member.run(log, command).waitFor()).as(() -> read(log)).isZero();
 
-        assertThat(folder.toFile().list()).singleElement().asString().matches("\\d+T\\d+Z.backup.gz");
+        assertThat(folder.toFile().list())
+                .as("the new backup, and the newest of the expired ones")
+                .hasSize(2)
+                .contains("2.backup.gz")
+                .anyMatch(name -> name.matches("\\d+T\\d+Z.backup.gz"));
         until(
                 "the backup has an age",
                 () -> ask("GET", member, "/metrics").orElse("").matches("(?s).*\ncoracle_backup_age_seconds \\d.*"));
