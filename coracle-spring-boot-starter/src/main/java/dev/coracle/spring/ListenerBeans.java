@@ -5,7 +5,10 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -16,17 +19,23 @@ import org.springframework.beans.factory.BeanCurrentlyInCreationException;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.event.ApplicationListenerMethodAdapter;
+import org.springframework.context.support.AbstractApplicationContext;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotationAwareOrderComparator;
 
 /**
- * Connects the {@link RaftListener} beans to the member. Its listener thread waits until all beans exist, since Spring registers
- * the {@code @EventListener} methods only then; events do not queue up meanwhile. The listeners are created before the member,
- * unless one of them depends on it.
+ * Connects the {@link RaftListener} beans to the member. The listeners are created before the member, unless one of them depends
+ * on the member. The member's listener thread waits briefly for all other beans to exist. If the listeners are called earlier,
+ * the Spring events that they publish are passed to the {@code @EventListener} methods once those are registered.
  */
 final class ListenerBeans implements SmartInitializingSingleton, DisposableBean {
     /** How long existing listeners wait for the other beans, one of which may in turn be waiting for a listener. */
-    static final Duration PATIENCE = Duration.ofMinutes(1);
+    static final Duration PATIENCE = Duration.ofSeconds(2);
 
     private final ObjectProvider<RaftListener> beans;
+    private final AbstractApplicationContext context;
     private final Duration patience;
     private final CompletableFuture<List<RaftListener>> created = new CompletableFuture<>();
 
@@ -35,12 +44,16 @@ final class ListenerBeans implements SmartInitializingSingleton, DisposableBean 
 
     private volatile boolean deferred;
 
-    ListenerBeans(ObjectProvider<RaftListener> beans, Duration patience) {
+    /** The events that {@code @EventListener} methods have missed, or null once all beans exist. Guarded by this object. */
+    private @Nullable Set<ApplicationEvent> missed = new LinkedHashSet<>();
+
+    ListenerBeans(ObjectProvider<RaftListener> beans, AbstractApplicationContext context, Duration patience) {
         this.beans = beans;
+        this.context = context;
         this.patience = patience;
     }
 
-    /** The listeners for the member whose bean is being created. */
+    /** Returns the listeners for the member whose bean is being created. */
     List<RaftListener> forMember() {
         try {
             early = beans.orderedStream().toList();
@@ -60,13 +73,13 @@ final class ListenerBeans implements SmartInitializingSingleton, DisposableBean 
                 (proxy, method, arguments) -> forward(method, arguments)));
     }
 
-    private @Nullable Object forward(Method method, Object[] arguments) throws ReflectiveOperationException {
+    private @Nullable Object forward(Method method, Object[] arguments) throws Exception {
         if (method.getDeclaringClass() == Object.class) {
             return method.invoke(this, arguments);
         }
         for (RaftListener listener : awaitListeners()) {
             try {
-                method.invoke(listener, arguments);
+                EarlyEvents.capture(this::remember, () -> method.invoke(listener, arguments));
             } catch (InvocationTargetException e) {
                 LoggerFactory.getLogger(ListenerBeans.class)
                         .error("a listener threw; the member continues", e.getCause());
@@ -81,20 +94,40 @@ final class ListenerBeans implements SmartInitializingSingleton, DisposableBean 
                     .orTimeout(patience.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
         } catch (CompletionException timeout) {
-            if (!deferred && created.complete(early)) {
-                LoggerFactory.getLogger(ListenerBeans.class)
-                        .warn(
-                                "the RaftListener beans have waited {} s for the other beans, and are called now, before"
-                                        + " @EventListener methods work. Let no bean wait for a listener while it is created",
-                                patience.toSeconds());
+            if (!deferred) {
+                created.complete(early);
             }
             return created.join();
         }
     }
 
+    private synchronized void remember(ApplicationEvent event) {
+        if (missed != null) {
+            missed.add(event);
+        }
+    }
+
+    /** Holds the lock during the replay, so that a listener's newer events wait behind the missed ones. */
     @Override
-    public void afterSingletonsInstantiated() {
+    public synchronized void afterSingletonsInstantiated() {
+        for (ApplicationEvent event : Objects.requireNonNullElse(missed, Set.<ApplicationEvent>of())) {
+            context.getApplicationListeners().stream()
+                    .sorted(AnnotationAwareOrderComparator.INSTANCE)
+                    .forEach(listener -> replay(event, listener));
+        }
+        missed = null;
         created.complete(deferred ? beans.orderedStream().toList() : early);
+    }
+
+    private static void replay(ApplicationEvent event, Object listener) {
+        try {
+            if (listener instanceof ApplicationListenerMethodAdapter method
+                    && method.supportsEventType(ResolvableType.forInstance(event))) {
+                method.onApplicationEvent(event);
+            }
+        } catch (RuntimeException e) {
+            LoggerFactory.getLogger(ListenerBeans.class).error("an event listener threw; the member continues", e);
+        }
     }
 
     /** Releases the listener thread if the application fails to start. */

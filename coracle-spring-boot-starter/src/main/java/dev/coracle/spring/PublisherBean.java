@@ -10,15 +10,16 @@ import java.util.concurrent.CompletionStage;
  * A bean that publishes the events of a topic, for the application's member or for all groups of its host. It must not depend on
  * the {@code Raft} or the {@code RaftHost}, which are created after it.
  *
- * <p>It is called only from the end of the context's refresh until the context begins to close.
+ * <p>The bean is first called when all beans exist, or when events have waited for 10 seconds. It is not called after the context
+ * has begun to close.
  *
  * @param <T> the type of the topic
  */
 public interface PublisherBean<T> extends Publisher<T> {
-    /** The topic; the same at each call. */
+    /** Returns the topic, which must be the same at each call. */
     Topic<T> topic();
 
-    /** Makes a bean of a function. */
+    /** Returns a bean that passes the events of a topic to the given publisher. */
     static <T> PublisherBean<T> of(Topic<T> topic, Publisher<T> publisher) {
         return new PublisherBean<>() {
             @Override

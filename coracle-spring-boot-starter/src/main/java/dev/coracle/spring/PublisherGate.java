@@ -1,74 +1,86 @@
 package dev.coracle.spring;
 
+import dev.coracle.effects.Event;
 import dev.coracle.effects.Publisher;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
-import org.springframework.context.event.ApplicationContextEvent;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextClosedEvent;
-import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.Ordered;
 
 /**
- * Lets {@link PublisherBean}s work only from the end of the context's refresh until it begins to close. At other times a bean may
- * return normally without having delivered anything: {@code publishEvent} does so while its listeners are not registered.
+ * Holds {@link PublisherBean}s back until all beans exist, and stops them when the context begins to close. At other times a
+ * publisher may return normally without having delivered anything, as {@code publishEvent} does without listeners.
+ *
+ * <p>The first wait is bounded, because a bean may in turn be waiting for an event while it is created.
  */
-final class PublisherGate implements ApplicationListener<ApplicationContextEvent>, Ordered, DisposableBean {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
-
+final class PublisherGate
+        implements ApplicationListener<ContextClosedEvent>, SmartInitializingSingleton, Ordered, DisposableBean {
     private final ApplicationContext context;
-    private final AtomicBoolean warned = new AtomicBoolean();
-    private final CountDownLatch startEnded = new CountDownLatch(1);
+    private final CountDownLatch beansExist = new CountDownLatch(1);
     private volatile boolean closed;
 
-    PublisherGate(ApplicationContext context) {
+    /** How long publishers wait for the other beans. Zero once a wait has timed out. */
+    volatile Duration patience = Duration.ofSeconds(10);
+
+    PublisherGate(ConfigurableApplicationContext context) {
+        // Not a bean, because another thread could not create that while the starting thread waits.
+        context.addApplicationListener(new EarlyEvents());
         this.context = context;
     }
 
     /**
-     * The publisher that the member or host gets in place of a bean. A batch that has not ended before the close gets no answer,
-     * since that is no failure to warn of: the member is about to stop, and the next leader repeats the batch.
+     * Wraps a bean for the member or host. A batch that is unfinished at the close never completes. That is no failure to warn
+     * about, because the member is about to stop and the next leader retries the batch.
      */
     <T> Publisher<T> guard(Publisher<T> bean) {
-        return events -> {
-            awaitStart(PATIENCE);
-            if (closed) {
-                return new CompletableFuture<>();
+        return new Publisher<>() {
+            @Override
+            public CompletionStage<?> publish(List<Event<T>> events) throws Exception {
+                boolean early = !beansExist.await(patience.toMillis(), TimeUnit.MILLISECONDS);
+                patience = Duration.ZERO;
+                if (closed) {
+                    return new CompletableFuture<>();
+                }
+                AtomicBoolean hasSpringEvents = new AtomicBoolean();
+                CompletionStage<?> done =
+                        EarlyEvents.capture(event -> hasSpringEvents.set(true), () -> bean.publish(events));
+                if (early && hasSpringEvents.get()) {
+                    LoggerFactory.getLogger(PublisherGate.class)
+                            .warn(
+                                    "a PublisherBean has published Spring events before all beans exist, and is called again when they do."
+                                            + " If the start hangs, a bean waits for these events; move that wait into a SmartLifecycle");
+                    beansExist.await();
+                    return publish(events);
+                }
+                return Objects.requireNonNull(done, "publish returned null")
+                        .thenCompose(
+                                result -> closed ? new CompletableFuture<>() : CompletableFuture.completedFuture(true));
             }
-            return Objects.requireNonNull(bean.publish(events), "publish returned null")
-                    .thenCompose(
-                            result -> closed ? new CompletableFuture<>() : CompletableFuture.completedFuture(true));
         };
     }
 
-    /** Waits for the end of the start, and says why once that has taken a while. */
-    void awaitStart(Duration patience) throws InterruptedException {
-        if (!startEnded.await(patience.toMillis(), TimeUnit.MILLISECONDS) && !warned.getAndSet(true)) {
-            LoggerFactory.getLogger(PublisherGate.class)
-                    .warn(
-                            "events have waited {} s for the application's start: a PublisherBean is called only once all beans have started."
-                                    + " If the start hangs, a bean waits for a published event; move that wait into an ApplicationRunner",
-                            patience.toSeconds());
-        }
-        startEnded.await();
+    /** Spring has registered the {@code @EventListener} methods by now, and has not started the lifecycle beans yet. */
+    @Override
+    public void afterSingletonsInstantiated() {
+        beansExist.countDown();
     }
 
     @Override
-    public void onApplicationEvent(ApplicationContextEvent event) {
+    public void onApplicationEvent(ContextClosedEvent event) {
         // The events of child contexts arrive here too, such as those of a management server.
-        if (!event.getApplicationContext().equals(context)) {
-            return;
-        }
-        if (event instanceof ContextRefreshedEvent) {
-            startEnded.countDown();
-        } else if (event instanceof ContextClosedEvent) {
+        if (event.getApplicationContext().equals(context)) {
             destroy();
         }
     }
@@ -88,6 +100,6 @@ final class PublisherGate implements ApplicationListener<ApplicationContextEvent
     @Override
     public void destroy() {
         closed = true;
-        startEnded.countDown();
+        beansExist.countDown();
     }
 }

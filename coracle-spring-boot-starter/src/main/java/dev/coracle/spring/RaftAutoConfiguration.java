@@ -19,6 +19,7 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.core.env.Environment;
 
 /**
@@ -40,8 +41,8 @@ public class RaftAutoConfiguration {
     }
 
     @Bean
-    ListenerBeans coracleListeners(ObjectProvider<RaftListener> listeners) {
-        return new ListenerBeans(listeners, ListenerBeans.PATIENCE);
+    ListenerBeans coracleListeners(ObjectProvider<RaftListener> listeners, AbstractApplicationContext context) {
+        return new ListenerBeans(listeners, context, ListenerBeans.PATIENCE);
     }
 
     // Members must run although nobody has used them yet.

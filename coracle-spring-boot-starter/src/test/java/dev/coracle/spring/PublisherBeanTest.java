@@ -1,6 +1,7 @@
 package dev.coracle.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.fail;
 
 import dev.coracle.Codec;
@@ -14,19 +15,19 @@ import dev.coracle.testsupport.Ports;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -167,31 +168,97 @@ class PublisherBeanTest {
     }
 
     @Test
-    void aBeanThatWaitsForAListenerDoesNotWaitForEver() {
-        List<Object> heard = new ArrayList<>();
-        var beans = new StaticListableBeanFactory(Map.of("listener", new Shop().listener(heard::add)));
-        new ListenerBeans(beans.getBeanProvider(RaftListener.class), Duration.ZERO)
-                .forMember()
-                .get(0)
-                .onLeadershipGained(1);
-        assertThat(heard).hasSize(1);
+    void aListenerIsCalledDuringASlowStartAndItsSpringEventIsNotLost() {
+        try (var context = new AnnotationConfigApplicationContext()) {
+            context.register(PublisherGate.class, Inbox.class);
+            context.registerBean(RaftListener.class, () -> new Shop().listener(context));
+            context.registerBean(
+                    ListenerBeans.class,
+                    () -> new ListenerBeans(context.getBeanProvider(RaftListener.class), context, Duration.ZERO));
+            context.registerBean("slow", Boolean.class, () -> {
+                context.getBean(ListenerBeans.class).forMember().get(0).onLeadershipGained(1);
+                return true;
+            });
+            context.refresh();
+
+            assertThat(context.getBean(Inbox.class).heard).containsExactly("leads");
+        }
+    }
+
+    static class Inbox {
+        final List<String> heard = new CopyOnWriteArrayList<>();
+
+        @EventListener
+        void hear(News news) {
+            heard.add(news.text());
+        }
+
+        @EventListener
+        void ignore(Long other) {
+            heard.add("an event of another type");
+        }
     }
 
     @Test
-    void aLongWaitForTheStartIsExplained() throws Exception {
+    void aBeanThatWaitsForAPublisherDoesNotHangTheStart() throws Exception {
         PublisherGate gate = new PublisherGate(new GenericApplicationContext());
-        try (Warnings warnings = new Warnings()) {
-            var waiting = new FutureTask<>(() -> {
-                gate.awaitStart(Duration.ZERO);
-                return true;
+        gate.patience = Duration.ofMillis(1);
+        assertThat(gate.guard(Publisher.blocking(events -> {})).publish(List.of()))
+                .isCompleted();
+    }
+
+    @Test
+    void anEarlyBatchThatBecomesASpringEventIsPublishedAgain() throws Exception {
+        try (var context = new AnnotationConfigApplicationContext();
+                Warnings warnings = new Warnings()) {
+            var publishing = new FutureTask<>(() -> {
+                PublisherGate gate = (PublisherGate) context.getBeanFactory().getSingleton("gate");
+                gate.patience = Duration.ZERO;
+                return gate.guard(Publisher.blocking(events -> context.publishEvent(new News("sum"))))
+                        .publish(List.of());
             });
-            new Thread(waiting).start();
-            while (!warnings.lines.take().contains("a bean waits for a published event")) {
-                assertThat(waiting).isNotDone();
-            }
-            assertThat(waiting).isNotDone();
-        } finally {
-            gate.destroy();
+            context.register(Inbox.class);
+            context.registerBean("gate", PublisherGate.class);
+            context.registerBean("slow", Boolean.class, () -> {
+                new Thread(publishing).start();
+                assertThatCode(() -> assertThat(warnings.lines.take()).contains("before all beans exist"))
+                        .doesNotThrowAnyException();
+                return publishing.isDone();
+            });
+            context.refresh();
+
+            assertThat(context.getBean("slow")).isEqualTo(false);
+            assertThat(publishing.get()).isCompleted();
+            assertThat(context.getBean(Inbox.class).heard).containsExactly("sum");
+        }
+    }
+
+    @Test
+    void publishersRunBeforeLifecycleBeansStart() {
+        try (var context = new AnnotationConfigApplicationContext()) {
+            List<Boolean> published = new ArrayList<>();
+            context.register(PublisherGate.class);
+            context.registerBean(SmartLifecycle.class, () -> new SmartLifecycle() {
+                @Override
+                public void start() {
+                    PublisherGate gate = context.getBean(PublisherGate.class);
+                    gate.patience = Duration.ofDays(1);
+                    assertThatCode(() -> gate.guard(Publisher.blocking(events -> published.add(true)))
+                                    .publish(List.of()))
+                            .doesNotThrowAnyException();
+                }
+
+                @Override
+                public void stop() {}
+
+                @Override
+                public boolean isRunning() {
+                    return false;
+                }
+            });
+            context.refresh();
+
+            assertThat(published).hasSize(1);
         }
     }
 }
