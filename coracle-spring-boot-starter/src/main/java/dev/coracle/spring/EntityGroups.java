@@ -4,8 +4,8 @@ import dev.coracle.GroupType;
 import dev.coracle.RaftHostBuilder;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.core.env.Environment;
 
 /** The group types of the {@code EntityType} beans, for classes that must load without the module {@code coracle-entities}. */
 record EntityGroups(List<GroupType<?, ?, ?>> types) {
@@ -21,13 +21,12 @@ record EntityGroups(List<GroupType<?, ?, ?>> types) {
     }
 
     /**
-     * Declares the shards. Their number has no default, since it can never be corrected.
+     * Declares the shards. The number of shards has no default, because it can never be corrected.
      *
      * @param isCustomized whether the application may declare a type itself, with further settings
      */
-    void declare(RaftHostBuilder builder, HostProperties given, boolean isCustomized) {
-        Map<String, Integer> shards = Objects.requireNonNullElse(given.entityShards(), Map.of());
-        HostSettings.checkShards(PROPERTY, shards, "an EntityType", names());
+    void declare(RaftHostBuilder builder, Environment environment, boolean isCustomized) {
+        Map<String, Integer> shards = ShardCounts.read(environment, PROPERTY, "an EntityType", names());
         for (GroupType<?, ?, ?> type : types) {
             Integer count = shards.get(type.name());
             if (count != null) {

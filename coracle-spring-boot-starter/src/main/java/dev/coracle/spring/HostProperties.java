@@ -11,15 +11,14 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 /**
  * The settings that only a host has.
  *
- * @param enabled Whether the state machine, the EntityType and GroupType beans and the store run as groups of one host, on one port and in one
- *     data directory.
- * @param shards Numbers of shards, by the names of GroupType beans' types. A type without a number runs as one group. The cluster
- *     records the numbers, so they cannot be changed.
- * @param entityShards Numbers of shards, by the names of EntityType beans' types. The cluster records them, so they cannot be changed.
- * @param zone The failure domain of this host. Groups whose types have a number of replicas are spread over the zones.
- * @param leaderZone The zone whose replicas should lead those groups.
- * @param createdTypes Names of GroupType beans' types whose groups are created at run time. No group is declared for them.
- * @param repair Whether a replica of the state machine bean that does not start is dropped. The next start gets a fresh copy.
+ * @param enabled Whether to run the state machine bean, the EntityType and GroupType beans and the store as groups of one host, on
+ *     one port and in one data directory.
+ * @param shards Number of shards per GroupType name. A type without a number runs as one group. The numbers can never change.
+ * @param entityShards Number of shards per EntityType name. The numbers can never change.
+ * @param zone Failure domain of this host. Groups whose types have a number of replicas are spread over the zones.
+ * @param leaderZone Zone whose replicas should lead the groups that are spread over zones.
+ * @param createdTypes Names of the GroupTypes whose groups are created at run time. No group is declared for these types.
+ * @param repair Whether to drop the state machine bean's replica if it fails to start. The next start gets a fresh copy.
  */
 @ConfigurationProperties(HostProperties.PREFIX)
 record HostProperties(

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.env.Environment;
 
 /**
  * Divides the properties of a member between a host and a group's type. Each method throws an {@link IllegalArgumentException}
@@ -80,7 +81,8 @@ final class HostSettings {
     }
 
     /** Sets the zones, and declares one group or a set of shards for each type, under the type's name, unless its groups are created at run time. */
-    static void declare(RaftHostBuilder builder, List<GroupType<?, ?, ?>> types, HostProperties given) {
+    static void declare(
+            RaftHostBuilder builder, List<GroupType<?, ?, ?>> types, HostProperties given, Environment environment) {
         try {
             set(given.zone(), builder::zone);
             set(given.leaderZone(), builder::leaderZone);
@@ -90,9 +92,9 @@ final class HostSettings {
                             + String.valueOf(e.getMessage()).replaceFirst("^leaderZone", "leader-zone"),
                     e);
         }
-        Map<String, Integer> shards = Objects.requireNonNullElse(given.shards(), Map.of());
         List<String> names = types.stream().map(GroupType::name).toList();
-        checkShards(HostProperties.PREFIX + ".shards", shards, "a GroupType", names);
+        Map<String, Integer> shards =
+                ShardCounts.read(environment, HostProperties.PREFIX + ".shards", "a GroupType", names);
         List<String> created = Objects.requireNonNullElse(given.createdTypes(), List.of());
         for (String name : created) {
             if (!names.contains(name) || shards.containsKey(name)) {
@@ -110,19 +112,6 @@ final class HostSettings {
                 builder.shards(type.name(), type, count);
             }
         }
-    }
-
-    static void checkShards(String prefix, Map<String, Integer> shards, String kindOfBean, List<String> names) {
-        shards.forEach((name, count) -> {
-            String property = prefix + "." + name + ": " + count;
-            if (!names.contains(name)) {
-                throw new IllegalArgumentException(
-                        property + " must name the type of " + kindOfBean + " bean, which is one of " + names);
-            }
-            if (count < 1) {
-                throw new IllegalArgumentException(property + " must be at least 1");
-            }
-        });
     }
 
     /** Returns the type with the settings for snapshots. */

@@ -91,8 +91,8 @@ public class RaftHostAutoConfiguration {
             machine.ifAvailable(group -> builder.group(
                     MachineGroup.NAME, group.type(listeners.getObject().forMember())));
             store.ifAvailable(group -> group.type().ifPresent(type -> builder.group(type.name(), type)));
-            EntityGroups.of(entities).declare(builder, hostProperties, isCustomized);
-            HostSettings.declare(builder, types.orderedStream().toList(), hostProperties);
+            EntityGroups.of(entities).declare(builder, environment, isCustomized);
+            HostSettings.declare(builder, types.orderedStream().toList(), hostProperties, environment);
             RaftProperties.set(properties.dataDirectory(), builder::dataDirectory);
             customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
             return properties.inMemory() ? startInTemporaryDirectory(builder) : builder.start();

@@ -3,6 +3,7 @@ package dev.coracle.spring;
 import dev.coracle.GroupType;
 import dev.coracle.RaftHost;
 import dev.coracle.Shards;
+import java.util.List;
 import java.util.Map;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -13,7 +14,7 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
 
-/** Registers a bean {@link Shards} for each name below {@code coracle.host.shards}, such as {@code cartsShards}. */
+/** Registers a {@link Shards} bean for each name under {@code coracle.host.shards}, such as {@code cartsShards}. */
 record ShardsBeans(Environment environment) implements BeanFactoryPostProcessor {
     @Override
     public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
@@ -30,7 +31,7 @@ record ShardsBeans(Environment environment) implements BeanFactoryPostProcessor 
         }
     }
 
-    /** The types' names are unknown until their beans exist. So the arguments come from the only bean, or the one named like the set. */
+    /** Takes the type arguments from the only GroupType bean or the one named like the set, because types' names are not known yet. */
     private static ResolvableType typeOf(String set, ConfigurableListableBeanFactory beans) {
         String[] names = beans.getBeanNamesForType(GroupType.class, true, false);
         for (String name : names) {
@@ -47,10 +48,11 @@ record ShardsBeans(Environment environment) implements BeanFactoryPostProcessor 
 
     /** The host's start has checked that the type exists. */
     private static Shards<?, ?> shards(String set, ConfigurableListableBeanFactory beans) {
-        GroupType<?, ?, ?> type = beans.getBeanProvider(GroupType.class).stream()
-                .filter(each -> each.name().equals(set))
-                .findFirst()
-                .orElseThrow();
-        return beans.getBean(RaftHost.class).shards(set, type);
+        List<GroupType<?, ?, ?>> types = beans.getBeanProvider(GroupType.class).stream()
+                .<GroupType<?, ?, ?>>map(each -> each)
+                .toList();
+        List<String> names = types.stream().map(GroupType::name).toList();
+        String name = ShardCounts.typeOf(set, names).orElseThrow();
+        return beans.getBean(RaftHost.class).shards(name, types.get(names.indexOf(name)));
     }
 }

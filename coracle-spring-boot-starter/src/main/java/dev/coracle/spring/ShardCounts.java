@@ -1,0 +1,61 @@
+package dev.coracle.spring;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+
+/**
+ * Reads the number of shards of each type from the properties below a prefix. An environment variable cannot express case or
+ * hyphens, so both are ignored unless they distinguish two types.
+ */
+final class ShardCounts {
+    private ShardCounts() {}
+
+    /**
+     * Returns the numbers by the types' exact names.
+     *
+     * @throws IllegalArgumentException if a property names no type, or a number is less than 1
+     */
+    static Map<String, Integer> read(Environment environment, String prefix, String kindOfBean, List<String> types) {
+        Binder binder = Binder.get(environment);
+        Map<String, Integer> counts = new HashMap<>();
+        // The keys come in the order of their sources' precedence.
+        binder.bind(prefix, Bindable.mapOf(String.class, Integer.class))
+                .orElse(Map.of())
+                .forEach((key, count) -> counts.putIfAbsent(
+                        typeOf(key, types)
+                                .orElseThrow(() -> new IllegalArgumentException(prefix + "." + key + ": " + count
+                                        + " must name the type of " + kindOfBean + " bean, which is one of " + types)),
+                        count));
+        // Spring finds a variable such as ..._ENTITY_SHARDS_ORDER_LINES only if it is asked for by name.
+        for (String type : types) {
+            if (similar(type, types).size() == 1) {
+                String key = type.toLowerCase(Locale.ROOT).replaceAll("[._]", "-");
+                binder.bind(prefix + "." + key, Integer.class).ifBound(count -> counts.put(type, count));
+            }
+        }
+        counts.forEach((type, count) -> {
+            if (count < 1) {
+                throw new IllegalArgumentException(prefix + "." + type + ": " + count + " must be at least 1");
+            }
+        });
+        return counts;
+    }
+
+    /** Returns the type that a property's key names. */
+    static Optional<String> typeOf(String key, List<String> types) {
+        List<String> matches = types.contains(key) ? List.of(key) : similar(key, types);
+        return matches.size() == 1 ? Optional.of(matches.get(0)) : Optional.empty();
+    }
+
+    private static List<String> similar(String key, List<String> types) {
+        return types.stream()
+                .filter(type -> type.replaceAll("[._-]", "").equalsIgnoreCase(key.replaceAll("[._-]", "")))
+                .toList();
+    }
+}
