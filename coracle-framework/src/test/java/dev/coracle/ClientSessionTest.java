@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.internal.member.Engines;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.state.Sessions;
+import dev.coracle.testsupport.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ class ClientSessionTest {
         Raft<String, Long, Journal> leader = Cluster.leaderOf(rafts);
         Raft<String, Long, Journal> follower =
                 rafts.stream().filter(raft -> raft != leader).findFirst().orElseThrow();
-        Cluster.until("it knows the leader", () -> follower.leader().isPresent());
+        Await.until("it knows the leader", () -> follower.leader().isPresent());
         return follower;
     }
 
@@ -234,7 +235,7 @@ class ClientSessionTest {
         ClientSession<String, Long> session = follower.openSession().join();
         network.losesAnswer = kind -> kind == CallKind.PROPOSE_IN_SESSION.number();
         CompletableFuture<Long> proposal = session.propose("one", Duration.ofSeconds(3));
-        Cluster.until("it is applied", () -> lines(leader).contains("one"));
+        Await.until("it is applied", () -> lines(leader).contains("one"));
         // Without a word, or its successor would find a majority for as long as it takes to close.
         Engines.lifecycle(leader).stop(new StopReason(StopReason.Kind.FAILED, "it was killed by a test", null));
         // The last tries find no leader, which says nothing of the first one.

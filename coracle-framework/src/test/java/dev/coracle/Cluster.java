@@ -1,8 +1,7 @@
 package dev.coracle;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.coracle.node.StorageException;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,10 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /** Members in this process, each in a directory of its own, over real files and the loopback. */
@@ -127,18 +123,9 @@ public final class Cluster implements AutoCloseable {
         return Ports.addresses(count);
     }
 
-    /** Waits for something that nothing tells of. */
-    public static void until(String what, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (!condition.getAsBoolean()) {
-            assertThat(deadline - System.nanoTime()).as("%s, in time", what).isPositive();
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
-        }
-    }
-
     public static Raft<String, Long, Journal> leaderOf(List<Raft<String, Long, Journal>> rafts) {
         AtomicReference<Raft<String, Long, Journal>> leader = new AtomicReference<>();
-        until("a leader", () -> {
+        Await.until("a leader", () -> {
             rafts.stream()
                     .filter(raft -> raft.leader().map(Member::id).orElse(0L) == raft.id())
                     .findFirst()
@@ -150,7 +137,7 @@ public final class Cluster implements AutoCloseable {
 
     /** Makes a member lead, however often that must be tried: it may be behind, or the machine slow. */
     public static void handOver(Raft<String, Long, Journal> by, long id) {
-        until("node " + id + " leads", () -> {
+        Await.until("node " + id + " leads", () -> {
             try {
                 by.transferLeadership(id).join();
                 return true;

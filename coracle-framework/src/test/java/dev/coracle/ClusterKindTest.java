@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.node.FileDisk;
+import dev.coracle.testsupport.Await;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -179,7 +180,7 @@ class ClusterKindTest {
         assertThat(storedKind("a")).isEmpty();
 
         cluster.start("a", builder -> builder.kind(BILLING));
-        Cluster.until("the kind is recorded", () -> isRecorded("a"));
+        Await.until("the kind is recorded", () -> isRecorded("a"));
         assertThat(storedKind("a")).isEqualTo("application");
     }
 

@@ -1,8 +1,8 @@
 package dev.coracle;
 
-import static dev.coracle.Cluster.until;
 import static dev.coracle.Hosts.PATIENCE;
 import static dev.coracle.Hosts.SUM;
+import static dev.coracle.testsupport.Await.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

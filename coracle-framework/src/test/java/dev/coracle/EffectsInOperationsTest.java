@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import static dev.coracle.Cluster.until;
+import static dev.coracle.testsupport.Await.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.effects.EffectsStatus;

@@ -3,10 +3,10 @@ package dev.coracle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
 import java.io.InputStream;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Timeout(180)
 class FatalQueryTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     private final List<Process> processes = new ArrayList<>();
 
@@ -40,7 +39,9 @@ class FatalQueryTest {
                             .toList())
                     .segmentBytes(1 << 20)
                     .start()) {
-                raft.propose(0L, PATIENCE).handle((result, failure) -> true).join();
+                raft.propose(0L, Await.TIMEOUT)
+                        .handle((result, failure) -> true)
+                        .join();
                 System.out.println("serves");
                 System.in.read();
             }
@@ -82,7 +83,7 @@ class FatalQueryTest {
         }
         return RaftClient.builder(Codec.int64(), Codec.int64())
                 .addresses(addresses)
-                .requestTimeout(PATIENCE);
+                .requestTimeout(Await.TIMEOUT);
     }
 
     @AfterEach

@@ -10,6 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.testsupport.Await;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -89,7 +90,7 @@ class FoundersTest {
                 .addresses(founders.get(founder))
                 .requestTimeout(Duration.ofMillis(300))
                 .open()) {
-            Cluster.until("the answer has " + List.of(parts), () -> {
+            Await.until("the answer has " + List.of(parts), () -> {
                 String answer = String.valueOf(catchThrowable(client.propose("early")::join));
                 return List.of(parts).stream().allMatch(answer::contains);
             });
@@ -143,15 +144,15 @@ class FoundersTest {
             starts.add(threads.submit(() -> pod.start(notingWaits(waits))));
             Predicate<ILoggingEvent> refused =
                     event -> event.getFormattedMessage().contains("waits to be added");
-            Cluster.until("it is refused", () -> events.stream().anyMatch(refused));
+            Await.until("it is refused", () -> events.stream().anyMatch(refused));
             waits.clear();
-            Cluster.until("it has tried again", () -> waits.size() >= 8);
+            Await.until("it has tried again", () -> waits.size() >= 8);
             assertThat(events).filteredOn(refused).hasSize(1);
             assertThat(events)
                     .extracting(ILoggingEvent::getFormattedMessage)
                     .anyMatch(line -> line.contains("a node without an id listens on"))
                     .noneMatch(line -> line.contains("node " + Long.MAX_VALUE));
-            Cluster.until("the first attempt is garbage", () -> {
+            Await.until("the first attempt is garbage", () -> {
                 System.gc();
                 return waits.get(0).refersTo(null) && waits.get(1).refersTo(null);
             });

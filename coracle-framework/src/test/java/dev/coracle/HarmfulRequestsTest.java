@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.coracle.testsupport.Await;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -115,7 +116,7 @@ class HarmfulRequestsTest {
     void aQueryThatHangsIsRefusedAndThoseBehindItAreRepeated() throws Exception {
         try (RaftClient<Long, Long> client = client(start(3))) {
             CompletableFuture<Long> harmful = client.query(HARMFUL);
-            Cluster.until("the query runs", () -> hung.get() > 0);
+            Await.until("the query runs", () -> hung.get() > 0);
             CompletableFuture<Long> behind = client.query(1L);
 
             RaftException refusal = RaftException.of(catchThrowable(harmful::join));
@@ -132,7 +133,7 @@ class HarmfulRequestsTest {
     void aSlowQueryIsAnsweredByALeaderThatStays() throws Exception {
         try (RaftClient<Long, Long> client = client(start(1))) {
             CompletableFuture<Long> slow = client.query(HARMFUL);
-            Cluster.until(
+            Await.until(
                     "the member reports it",
                     () -> members.get(0).status().warnings().stream()
                             .anyMatch(text -> text.contains("running a query")));

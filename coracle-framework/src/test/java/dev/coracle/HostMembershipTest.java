@@ -1,7 +1,7 @@
 package dev.coracle;
 
-import static dev.coracle.Cluster.until;
 import static dev.coracle.Hosts.SUM;
+import static dev.coracle.testsupport.Await.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

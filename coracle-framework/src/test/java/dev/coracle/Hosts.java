@@ -1,5 +1,6 @@
 package dev.coracle;
 
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -92,7 +93,7 @@ final class Hosts implements AutoCloseable {
 
     /** Waits until a host's replica of a group has stopped, and returns the reason. */
     static String awaitStop(RaftHost host, String group) {
-        Cluster.until(
+        Await.until(
                 group + " stops",
                 () -> host.status(group)
                         .filter(status -> status.state() == GroupStatus.State.STOPPED)
@@ -102,7 +103,7 @@ final class Hosts implements AutoCloseable {
 
     /** Waits until all of a host's groups have these voters. */
     static void awaitVoters(RaftHost host, Long... voters) {
-        Cluster.until(
+        Await.until(
                 "the voters are " + List.of(voters),
                 () -> host.status().groups().stream()
                         .allMatch(group -> group.voters().equals(List.of(voters))));

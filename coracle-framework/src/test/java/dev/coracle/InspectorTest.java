@@ -11,6 +11,7 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.testsupport.Await;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;
@@ -238,7 +239,7 @@ class InspectorTest {
             raft.propose("one").join();
             raft.propose("two\nthree").join();
             String address = raft.raftAddress();
-            Cluster.until(
+            Await.until(
                     "its address is known",
                     () -> raft.members().equals(List.of(new Member(1, address, Member.Role.LEADER))));
             return address;

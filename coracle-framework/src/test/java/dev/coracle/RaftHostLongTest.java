@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Hosts.Sum;
 import dev.coracle.node.StorageException;
+import dev.coracle.testsupport.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -154,7 +155,7 @@ class RaftHostLongTest {
                 .isGreaterThan(30);
         assertThat(host.client("carts/0", SUM).propose(2L).join()).isEqualTo(2);
         assertThat(host.client("carts/0", SUM).query(0L).join()).isEqualTo(2);
-        Cluster.until(
+        Await.until(
                 "one group tolerates no failure",
                 () -> hosts.get(2).status().toleratingNoFailure()
                                 + hosts.get(3).status().toleratingNoFailure()
@@ -166,7 +167,7 @@ class RaftHostLongTest {
                         .join())
                 .isEqualTo(2);
         host.balanceLeaders().join();
-        Cluster.until(
+        Await.until(
                 "each host leads two groups",
                 () -> IntStream.rangeClosed(1, 3)
                         .allMatch(number -> hosts.get(number).status().leading() == 2));
@@ -207,7 +208,7 @@ class RaftHostLongTest {
                             var unused = client.propose(1L);
                         });
             }
-            Cluster.until("all machines and checks block", () -> blocked.get() >= 3 * 4 + 8);
+            Await.until("all machines and checks block", () -> blocked.get() >= 3 * 4 + 8);
 
             for (int number = 1; number <= 3; number++) {
                 assertThat(hosts.get(number).client("orders", SUM).propose(1L).join())
@@ -246,7 +247,7 @@ class RaftHostLongTest {
                     fromOutside ? outside.client("orders", SUM) : hosts.get(1).client("orders", SUM);
             orders.propose(4L).join();
             CompletableFuture<Long> harmful = orders.query(1L);
-            Cluster.until("the query hangs", () -> hangs.get() > 0);
+            Await.until("the query hangs", () -> hangs.get() > 0);
 
             assertThat(orders.query(0L).join()).isEqualTo(4);
             assertThat(orders.propose(1L).join()).isEqualTo(5);

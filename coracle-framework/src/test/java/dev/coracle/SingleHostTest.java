@@ -10,6 +10,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.Hosts.Sum;
+import dev.coracle.testsupport.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -90,7 +91,7 @@ class SingleHostTest {
         try (HostClient client =
                 HostClient.builder().addresses(withoutType.raftAddress()).open()) {
             RaftClient<Long, Long> cart = client.client("carts/0", SUM);
-            Cluster.until(
+            Await.until(
                     "the client names the missing type",
                     () -> cart.propose(1L, Duration.ofMillis(200))
                             .handle((sum, failure) -> failure.getMessage().contains("lacks the type \"sum\""))
@@ -197,7 +198,7 @@ class SingleHostTest {
         assertThat(host.replica("orders", SUM)).isEmpty();
         assertThatThrownBy(() -> session.propose(0L, Duration.ofMillis(20)).join())
                 .hasMessageContaining("\"orders\" on this host has stopped: it was closed");
-        Cluster.until("the listener hears of the stop", () -> stops.equals(List.of("orders CLOSED")));
+        Await.until("the listener hears of the stop", () -> stops.equals(List.of("orders CLOSED")));
         host.restart("orders").join();
         assertThat(session.propose(4L).join()).isEqualTo(7);
     }

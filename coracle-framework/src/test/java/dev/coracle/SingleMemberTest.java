@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.node.StorageObserver;
+import dev.coracle.testsupport.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ class SingleMemberTest {
             assertThat(keepers()).hasSize(before.size() + 1);
             raft.propose("one").join();
         }
-        Cluster.until("no thread keeps the process", () -> keepers().size() <= before.size());
+        Await.until("no thread keeps the process", () -> keepers().size() <= before.size());
     }
 
     @Test
@@ -82,7 +83,7 @@ class SingleMemberTest {
         assertThat(second.id()).isEqualTo(first.id());
         assertThat(second.propose("two").join()).isEqualTo(2);
         // The system picked another port; the log learns of it.
-        Cluster.until(
+        Await.until(
                 "the new address is in the log",
                 () -> second.members().equals(List.of(new Member(1, second.raftAddress(), Member.Role.LEADER))));
     }
@@ -99,7 +100,7 @@ class SingleMemberTest {
         // The first one may have been under way already.
         raft.snapshot().join();
         assertThat(raft.snapshot().join()).isGreaterThanOrEqualTo(200);
-        Cluster.until("the log was compacted", () -> raft.status().firstIndex() > 100);
+        Await.until("the log was compacted", () -> raft.status().firstIndex() > 100);
         cluster.stop("a");
         Raft<String, Long, Journal> again = cluster.start("a");
         assertThat(lines(again)).hasSize(200).startsWith("line 0").endsWith("line 199");

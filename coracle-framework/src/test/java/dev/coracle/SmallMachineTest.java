@@ -2,11 +2,11 @@ package dev.coracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testsupport.Await;
 import java.io.InputStream;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @DisabledOnOs(OS.WINDOWS)
 class SmallMachineTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String LISTENS = "listens on port ";
 
     private final List<AutoCloseable> opened = new ArrayList<>();
@@ -99,7 +98,7 @@ class SmallMachineTest {
         String address = "127.0.0.1:" + port;
         var clients = RaftClient.builder(Codec.int64(), Codec.bytes())
                 .addresses(address)
-                .requestTimeout(PATIENCE);
+                .requestTimeout(Await.TIMEOUT);
         var first = keep(clients.open());
         first.propose(0L).get();
         for (String beginning : List.of("Coracle\2", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "")) {
@@ -112,7 +111,7 @@ class SmallMachineTest {
         assertThat(kindOf(keep(clients.open()).propose(0L)).get()).isEqualTo(RaftException.Kind.OVERLOADED);
 
         var joiner = keep(member(directory.resolve("2"))
-                .requestTimeout(PATIENCE)
+                .requestTimeout(Await.TIMEOUT)
                 .join(address)
                 .start());
         List<CompletableFuture<RaftException.Kind>> large = new ArrayList<>();

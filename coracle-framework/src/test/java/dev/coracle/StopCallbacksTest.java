@@ -2,6 +2,7 @@ package dev.coracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
@@ -43,7 +44,7 @@ class StopCallbacksTest {
             Thread hook = new Thread(cleaning::close);
             Runtime.getRuntime().addShutdownHook(hook);
             var unused = cleaning.stopped().thenRun(() -> {
-                Cluster.until(
+                Await.until(
                         "the hook waits for this callback",
                         () -> Stream.of(hook.getStackTrace())
                                 .anyMatch(frame -> frame.getClassName().endsWith(".StopCallbacks")));

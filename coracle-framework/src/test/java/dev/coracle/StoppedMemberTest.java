@@ -17,6 +17,7 @@ import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.HardState;
+import dev.coracle.testsupport.Await;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;
@@ -94,7 +95,7 @@ class StoppedMemberTest {
 
         // One of the old ones that comes back after all is heard, and stays out.
         cluster.startListed(members.get(leader.id() == 1 ? 1 : 0), members);
-        Cluster.until("news of it", () -> !alone.status().warnings().isEmpty());
+        Await.until("news of it", () -> !alone.status().warnings().isEmpty());
         assertThat(alone.members()).extracting(Member::id).containsExactly(leader.id(), 4L);
     }
 

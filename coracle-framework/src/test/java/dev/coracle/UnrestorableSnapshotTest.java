@@ -3,6 +3,7 @@ package dev.coracle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.testsupport.Await;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
@@ -88,7 +89,7 @@ class UnrestorableSnapshotTest {
                 member("a", SOUND).catchUpEntries(0).start()) {
             leader.propose("one").join();
             leader.snapshot().join();
-            Cluster.until("the log was compacted", () -> leader.status().firstIndex() > 1);
+            Await.until("the log was compacted", () -> leader.status().firstIndex() > 1);
             assertThatThrownBy(() -> member("b", in -> in.readLong() + in.readLong())
                             .join(leader.raftAddress())
                             .start()

@@ -2,6 +2,7 @@ package dev.coracle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testsupport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +36,7 @@ class VerificationTest {
         machines.forEach(machine -> machine.raft.close());
         for (FaultyMachine machine : machines) {
             assertThat(machine.raft.stopped().join().kind()).isEqualTo(StopReason.Kind.CLOSED);
-            Cluster.until("pins are closed", () -> machine.openPins.get() == 0);
+            Await.until("pins are closed", () -> machine.openPins.get() == 0);
         }
     }
 
@@ -69,7 +70,7 @@ class VerificationTest {
         start(3);
         machines.forEach(machine -> machine.pin = () -> FaultyMachine.writing(machine.lines));
         // A starved machine may apply nothing between the members' writes.
-        Cluster.until("the members differ", () -> {
+        Await.until("the members differ", () -> {
             CompletableFuture<Verification> result = first.verify(TIMEOUT);
             while (!result.isDone()) {
                 first.propose("more").join();

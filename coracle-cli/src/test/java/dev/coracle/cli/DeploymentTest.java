@@ -2,9 +2,9 @@ package dev.coracle.cli;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 
 import dev.coracle.etcd.internal.call.BytesMarshaller;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -31,9 +31,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -52,7 +52,6 @@ import org.yaml.snakeyaml.Yaml;
 @Tag("long")
 class DeploymentTest {
     private static final Path DEPLOY = Path.of(System.getProperty("coracle.root"), "deploy");
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     @TempDir
     private Path root;
@@ -397,19 +396,13 @@ class DeploymentTest {
         }
     }
 
-    private interface Condition {
-        boolean holds() throws Exception;
-    }
-
-    /** Nothing tells this process what others do, so they are asked again and again. */
-    private void until(String what, Condition condition) throws Exception {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (!condition.holds()) {
-            if (System.nanoTime() - deadline > 0) {
-                members.forEach(member -> System.out.println("== " + member + "\n" + member.printed()));
-                fail("not in time: " + what);
-            }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
+    /** Waits for a condition, and prints the members' output if the wait fails. */
+    private void until(String what, Callable<Boolean> condition) {
+        try {
+            Await.until(what, condition);
+        } catch (AssertionError e) {
+            members.forEach(member -> System.out.println("== " + member + "\n" + member.printed()));
+            throw e;
         }
     }
 
@@ -470,7 +463,8 @@ class DeploymentTest {
         /** Sends SIGTERM, and returns the exit status. */
         int end() throws InterruptedException {
             process.destroy();
-            assertThat(process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+            assertThat(process.waitFor(Await.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+                    .isTrue();
             return process.exitValue();
         }
 

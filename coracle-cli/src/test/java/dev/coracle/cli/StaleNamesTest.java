@@ -9,6 +9,7 @@ import dev.coracle.Raft;
 import dev.coracle.examples.ThisProgram;
 import dev.coracle.store.Op;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -120,10 +121,7 @@ class StaleNamesTest {
         until(() -> store.keys().put(Op.put("key", "value")).thenApply(done -> true));
     }
 
-    /** The test ends this process if the condition never holds. */
     private static void until(Supplier<CompletableFuture<Boolean>> condition) {
-        while (!condition.get().exceptionally(failure -> false).join()) {
-            Thread.yield();
-        }
+        Await.until(() -> condition.get().exceptionally(failure -> false).join());
     }
 }

@@ -15,6 +15,7 @@ import dev.coracle.RaftHostBuilder;
 import dev.coracle.ValueStateMachine;
 import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.Effects;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -23,8 +24,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -39,7 +38,6 @@ import picocli.CommandLine;
 @Tag("slow")
 @Timeout(180)
 class HostOutageTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(40);
     private static final GroupType<String, Long, ?> SINGLE = type("single", 1);
     private static final GroupType<String, Long, ?> PAIR = type("pair", 2);
 
@@ -80,7 +78,7 @@ class HostOutageTest {
                 .dataDirectory(root.resolve(directory))
                 .segmentBytes(1 << 20)
                 .tickInterval(Duration.ofMillis(40))
-                .requestTimeout(PATIENCE);
+                .requestTimeout(Await.TIMEOUT);
     }
 
     private RaftHost start(int count, UnaryOperator<RaftHostBuilder> groups) throws Exception {
@@ -90,14 +88,14 @@ class HostOutageTest {
         for (int id = 1; id <= count; id++) {
             hosts.add(groups.apply(builder(id, "host" + id).members(members)).start());
         }
-        hosts.forEach(host -> host.awaitLeaders(PATIENCE).join());
+        hosts.forEach(host -> host.awaitLeaders(Await.TIMEOUT).join());
         return hosts.get(0);
     }
 
     private HostClient client() {
         return HostClient.builder()
                 .addresses(addresses.get(0))
-                .requestTimeout(PATIENCE)
+                .requestTimeout(Await.TIMEOUT)
                 .open();
     }
 
@@ -113,15 +111,6 @@ class HostOutageTest {
         System.out.print(text);
         assertThat(found).as(text.toString()).isEqualTo(status);
         return text.toString();
-    }
-
-    private static void until(BooleanSupplier condition) throws InterruptedException {
-        while (!condition.getAsBoolean()) {
-            if (Thread.interrupted()) {
-                throw new InterruptedException();
-            }
-            LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
-        }
     }
 
     private List<String> groupsOn(long host, String prefix) {
@@ -140,10 +129,10 @@ class HostOutageTest {
         RaftClient<String, Long> own = first.client(here.get(0), SINGLE);
         own.propose(there.get(0)).join();
         first.client(there.get(1), SINGLE).propose(here.get(0)).join();
-        until(() -> own.propose("get").join() == 2);
+        Await.until(() -> own.propose("get").join() == 2);
         assertThat(run(0, "backup", root + "/whole")).doesNotContain("warning");
         hosts.get(1).close();
-        until(() -> first.memberStatus().join().leader() == 0);
+        Await.until(() -> first.memberStatus().join().leader() == 0);
 
         first.create(here.get(0), SINGLE).join();
         run(0, "create", here.get(1), "--type=single");
@@ -167,14 +156,14 @@ class HostOutageTest {
     @Test
     void theGroupsOfALostHostAreNamedAndRecoveredTogether() throws Exception {
         RaftHost first = start(3, host -> host.shards("pairs", PAIR, 3).shards("singles", SINGLE, 3));
-        until(() -> first.placement().join().isSettled());
+        Await.until(() -> first.placement().join().isSettled());
         List<String> pairs = groupsOn(3, "pairs");
         String single = groupsOn(3, "singles").get(0);
         pairs.forEach(name ->
                 first.client(name, PAIR).openSession().join().propose("add").join());
         first.client(single, SINGLE).propose("add").join();
         hosts.get(2).close();
-        until(() -> first.placement().join().groups().stream()
+        Await.until(() -> first.placement().join().groups().stream()
                 .allMatch(group -> group.hosts().contains(3L) == (group.leader() == 0)));
 
         assertThat(run(1, "recover-group", single, "--empty", "--yes")).contains("[3] may still have");
@@ -204,7 +193,7 @@ class HostOutageTest {
         try (HostClient client = client()) {
             client.restore(GroupRestore.empty(pairs.get(0)).replacing());
         }
-        until(() -> first.placement().join().isSettled());
+        Await.until(() -> first.placement().join().isSettled());
         assertThat(first.client(pairs.get(0), PAIR)
                         .openSession()
                         .join()

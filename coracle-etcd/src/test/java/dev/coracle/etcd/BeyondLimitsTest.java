@@ -7,6 +7,7 @@ import static dev.coracle.etcd.RawClient.TOO_MANY;
 import static dev.coracle.etcd.RawClient.WATCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testsupport.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -129,14 +130,14 @@ class BeyondLimitsTest {
         List<RawClient.Exchange> waiters =
                 times(CALLS + SOME, () -> client.begin(LOCK, 1, "crowd", 2, leases.incrementAndGet()));
         RawClient newcomer = connect();
-        Members.until(() -> queued(newcomer) + ends(waiters).size() == 1 + waiters.size());
+        Await.until(() -> queued(newcomer) + ends(waiters).size() == 1 + waiters.size());
         assertThat(ends(waiters)).hasSizeBetween(SOME, 2 * SOME).containsOnly(TOO_MANY);
         bystander.assertUndisturbed();
 
         newcomer.call(RawClient.UNLOCK, 1, held);
         client.close();
         // One waiter may have got the lock.
-        Members.until(() -> queued(newcomer) <= 1);
+        Await.until(() -> queued(newcomer) <= 1);
     }
 
     private long grant() {
@@ -167,7 +168,7 @@ class BeyondLimitsTest {
         bystander.assertUndisturbed();
         client.close();
         client = connect();
-        Members.until(() -> watchesGranted(1, "k".repeat(1_000_000)) == 1);
+        Await.until(() -> watchesGranted(1, "k".repeat(1_000_000)) == 1);
         assertThat(watchesGranted(40, "k".repeat(1_000_000))).isEqualTo(WATCHES / (1 + 1_000_000 / 2048) - 1);
         bystander.assertUndisturbed();
     }
@@ -253,10 +254,10 @@ class BeyondLimitsTest {
         for (int i = 0; i < 5; i++) {
             RawClient hoarder = connect();
             List<RawClient.Exchange> own = times(30, () -> megabyte.apply(hoarder));
-            Members.until(() -> own.size() - ends(own).size() <= MemberProcess.HEAP_MIB / 16);
+            Await.until(() -> own.size() - ends(own).size() <= MemberProcess.HEAP_MIB / 16);
             calls.addAll(own);
         }
-        Members.until(() -> calls.size() - ends(calls).size() <= MemberProcess.HEAP_MIB / 8);
+        Await.until(() -> calls.size() - ends(calls).size() <= MemberProcess.HEAP_MIB / 8);
         assertThat(ends(calls)).allMatch(end -> end.startsWith("RESOURCE_EXHAUSTED"));
         bystander.assertUndisturbed();
     }

@@ -10,6 +10,7 @@ import dev.coracle.TlsFiles;
 import dev.coracle.store.Op;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreLimits;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Keytool;
 import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
@@ -58,7 +59,7 @@ class EtcdServerTest extends Served {
         try {
             assertThat(client.failure(RawClient.PUT, 1, "more", 2, "v".repeat(10_000)))
                     .isEqualTo("RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded");
-            Members.until(() -> client.call(MAINTENANCE + "Alarm").set().hasField(2));
+            Await.until(() -> client.call(MAINTENANCE + "Alarm").set().hasField(2));
             client.call(RANGE, 1, "health");
             assertThat(client.call(MAINTENANCE + "Alarm").messages(2)).isEmpty();
             assertThat(client.call(RawClient.STATUS).set().hasField(8)).isFalse();
@@ -69,7 +70,7 @@ class EtcdServerTest extends Served {
                     .containsExactly(Fields.of(1, store.member().orElseThrow().id(), 2, 1));
 
             client.call(RawClient.DELETE, 1, "filler");
-            Members.until(() -> !client.call(MAINTENANCE + "Alarm").set().hasField(2));
+            Await.until(() -> !client.call(MAINTENANCE + "Alarm").set().hasField(2));
         } finally {
             store.setLimits(StoreLimits.DEFAULTS);
         }
@@ -88,12 +89,12 @@ class EtcdServerTest extends Served {
                     }
                 });
             }
-            Members.until(() ->
+            Await.until(() ->
                     client.call(RANGE, 1, "callback").messages(2).stream().anyMatch(entry -> entry.number(4) == count));
             long lease = grant();
             String held = client.call(RawClient.LOCK, 1, "busy", 2, lease).text(2);
             RawClient.Exchange waiter = client.begin(RawClient.LOCK, 1, "busy");
-            Members.until(() -> count("busy") == 2);
+            Await.until(() -> count("busy") == 2);
             client.call(RawClient.KEEP_ALIVE, 1, lease);
             client.call("etcdserverpb.Lease/LeaseTimeToLive", 1, lease);
             client.call(RawClient.STATUS);
@@ -147,13 +148,13 @@ class EtcdServerTest extends Served {
                 RawClient plain = new RawClient(near);
                 RawClient strict = new RawClient(near).requiringLeader();
                 RawClient other = new RawClient(far)) {
-            Members.until(() -> plain.call("etcdserverpb.Cluster/MemberList").messages(2).stream()
+            Await.until(() -> plain.call("etcdserverpb.Cluster/MemberList").messages(2).stream()
                     .anyMatch(
                             member -> member.set().hasField(4) && member.text(4).equals("http://far.example:2379")));
             // A learner could stop without costing the leader its majority.
-            Members.until(() -> plain.call("etcdserverpb.Cluster/MemberList", 1, true).messages(2).stream()
+            Await.until(() -> plain.call("etcdserverpb.Cluster/MemberList", 1, true).messages(2).stream()
                     .noneMatch(member -> member.flag(5)));
-            Members.until(() -> plain.failure(RawClient.PUT, 1, "k", 2, "v").startsWith("OK"));
+            Await.until(() -> plain.failure(RawClient.PUT, 1, "k", 2, "v").startsWith("OK"));
             RawClient.Exchange needsLeader = strict.open(WATCH).send(1, Fields.of(1, "k"));
             RawClient.Exchange atStopped = other.open(WATCH).send(1, Fields.of(1, "k"));
             atStopped.next();
@@ -258,7 +259,7 @@ class EtcdServerTest extends Served {
             long target = second.member().orElseThrow().id();
             assertThat(mover.failure(move, 1, 99)).isEqualTo("FAILED_PRECONDITION: etcdserver: bad leader transferee");
             // The second member is a learner at first.
-            Members.until(() -> mover.failure(move, 1, target).startsWith("OK"));
+            Await.until(() -> mover.failure(move, 1, target).startsWith("OK"));
             assertThat(mover.call(RawClient.STATUS).number(4)).isEqualTo(target);
             assertThat(mover.failure(move, 1, target)).isEqualTo("FAILED_PRECONDITION: etcdserver: not leader");
         }

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.coracle.etcd.internal.call.Errors;
 import dev.coracle.etcd.internal.call.Limits;
+import dev.coracle.testsupport.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -158,7 +159,7 @@ class FailingStepsTest extends Served {
                     ends++;
                 }
                 call.cancel();
-                Members.until(() -> faulty.calls() == 0);
+                Await.until(() -> faulty.calls() == 0);
                 lastFailing = 0;
             }
         }

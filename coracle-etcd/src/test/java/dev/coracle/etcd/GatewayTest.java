@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 import dev.coracle.etcd.internal.call.Limits;
+import dev.coracle.testsupport.Await;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
@@ -104,7 +105,7 @@ class GatewayTest extends Served {
         assertThat(http.post("/v3/lock/lock", "{'name':'dA=='}", "Grpc-Timeout: +50m")
                         .toString())
                 .startsWith("504 {\"code\":4,\"message\":\"context deadline exceeded\"");
-        Members.until(() -> count("t") == 1);
+        Await.until(() -> count("t") == 1);
         assertThat(http.post(RANGE, "{'key':'dA=='}", "Grpc-Timeout: 999999999999H")
                         .status())
                 .isEqualTo(200);
@@ -165,9 +166,9 @@ class GatewayTest extends Served {
         JsonObject held = http().post("/v3/lock/lock", "{'name':'cQ==','lease':'" + grant() + "'}")
                 .json();
         RawHttp waiter = http().send(RawHttp.request("/v3/lock/lock", "{'name':'cQ==','lease':'" + grant() + "'}"));
-        Members.until(() -> count("q") == 2);
+        Await.until(() -> count("q") == 2);
         waiter.close();
-        Members.until(() -> count("q") == 1);
+        Await.until(() -> count("q") == 1);
         http().post("/v3/lock/unlock", "{'key':" + held.get("key") + "}");
         assertThat(count("q")).isZero();
     }
@@ -223,7 +224,7 @@ class GatewayTest extends Served {
         assertThat(inBody.answer().status()).isEqualTo(408);
         assertThat(inBody.bytesUntilClosed()).isZero();
         assertThat(inHead.bytesUntilClosed()).isZero();
-        Members.until(() -> server.calls() == 0);
+        Await.until(() -> server.calls() == 0);
     }
 
     @Test
@@ -239,7 +240,7 @@ class GatewayTest extends Served {
         assertThat(watch.post(WATCH, "{'create_request':{'key':'Ymln','prev_kv':true,'start_revision':" + first + "}}")
                         .status())
                 .isEqualTo(200);
-        Members.until(() -> count("none") == 0 && server.calls() == 0);
+        Await.until(() -> count("none") == 0 && server.calls() == 0);
     }
 
     @Test

@@ -5,18 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.RaftHost;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Await;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 class HostedTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @Test
     void aServerLastsAsLongAsTheHostsReplicaAndTheStore(@TempDir Path folder) throws Exception {
@@ -26,15 +25,15 @@ class HostedTest {
                 .segmentBytes(4 << 20)
                 .group(Store.GROUP, Store.TYPE)
                 .start()) {
-            host.awaitLeaders(PATIENCE).join();
-            Store store = Store.builder().requestTimeout(PATIENCE).on(host);
+            host.awaitLeaders(Await.TIMEOUT).join();
+            Store store = Store.builder().requestTimeout(Await.TIMEOUT).on(host);
             EtcdServer.Builder builder = EtcdServer.builder(Members.ANY_PORT);
             try (EtcdServer server = builder.start(store);
                     RawClient client = new RawClient(server)) {
                 client.call(RawClient.PUT, 1, "counter:a", 2, "40");
                 assertThat(store.counter("a").add(2)).isEqualTo(42);
                 store.member().orElseThrow().close();
-                Members.until(() -> isClosed(server));
+                Await.until(() -> isClosed(server));
             }
             assertThatThrownBy(() -> builder.start(store))
                     .isInstanceOf(IllegalStateException.class)
@@ -46,7 +45,7 @@ class HostedTest {
                 assertThat(client.call(RawClient.RANGE, 1, "counter:a").number(4))
                         .isEqualTo(1);
                 store.close();
-                Members.until(() -> isClosed(server));
+                Await.until(() -> isClosed(server));
             }
         }
     }

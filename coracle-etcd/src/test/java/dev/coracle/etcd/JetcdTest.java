@@ -2,6 +2,7 @@ package dev.coracle.etcd;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testsupport.Await;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.election.LeaderKey;
@@ -70,7 +71,7 @@ class JetcdTest {
                     .getHeader()
                     .getRevision();
             // A put whose outcome was unknown may have made a revision of its own.
-            Members.until(() -> {
+            Await.until(() -> {
                 long revision = revisions.take();
                 assertThat(revision).isGreaterThan(first);
                 return revision == second;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.etcd.internal.call.Limits;
 import dev.coracle.store.Hold;
+import dev.coracle.testsupport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +28,7 @@ class LimitsTest extends Served {
         put("k", "v");
         assertThat(readOnNewConnection()).startsWith("UNAVAILABLE");
         client.close();
-        Members.until(() -> readOnNewConnection().startsWith("OK"));
+        Await.until(() -> readOnNewConnection().startsWith("OK"));
     }
 
     private String readOnNewConnection() {
@@ -45,7 +46,7 @@ class LimitsTest extends Served {
         RawClient.Exchange waiter = client.begin(RawClient.LOCK, 1, "held");
         assertThat(client.failure(RANGE, 1, "k")).isEqualTo(TOO_MANY);
         waiter.cancel();
-        Members.until(() -> client.failure(RANGE, 1, "k").startsWith("OK"));
+        Await.until(() -> client.failure(RANGE, 1, "k").startsWith("OK"));
         hold.close();
     }
 
@@ -108,7 +109,7 @@ class LimitsTest extends Served {
             stalled.add(client.open(WATCH).send(1, Fields.of(1, "stalled", 3, start)));
         }
         // A malformed request is read only if a stream has given its place back.
-        Members.until(() -> {
+        Await.until(() -> {
             stalled.forEach(stream -> stream.send(9, "v".repeat(100_000)));
             return client.failure(WATCH, 1, 7).startsWith("INVALID_ARGUMENT");
         });
@@ -174,8 +175,7 @@ class LimitsTest extends Served {
             stalled.call(RANGE, 1, "connects");
             RawClient.Exchange unread = stalled.begin(RANGE, 1, "big/", 2, "big0");
             stalled.call(RANGE, 1, "follows it");
-            Members.until(
-                    () -> client.failure(RANGE, 1, "big/", 2, "big0").equals(RawClient.OK) && server.calls() == 0);
+            Await.until(() -> client.failure(RANGE, 1, "big/", 2, "big0").equals(RawClient.OK) && server.calls() == 0);
             assertThat(unread.end()).startsWith("INTERNAL");
         }
     }
@@ -189,8 +189,8 @@ class LimitsTest extends Served {
         }
         put("small", "v".repeat(10_000));
         client.begin(RawClient.DELETE, 1, "old/", 2, "old0", 3, true);
-        Members.until(() -> count("old") == 0);
-        Members.until(() ->
+        Await.until(() -> count("old") == 0);
+        Await.until(() ->
                 client.failure(RawClient.PUT, 1, "small", 4, true, 5, true).contains("has taken effect"));
     }
 }

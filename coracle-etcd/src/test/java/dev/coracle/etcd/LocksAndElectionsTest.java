@@ -5,6 +5,7 @@ import static dev.coracle.etcd.RawClient.UNLOCK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.store.Hold;
+import dev.coracle.testsupport.Await;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -14,7 +15,7 @@ class LocksAndElectionsTest extends Served {
 
     private RawClient.Exchange queue(String method, String name, long lease, int place) throws Exception {
         RawClient.Exchange waiter = client.begin(method, 1, name, 2, lease, 3, "later");
-        Members.until(() -> count(name) == place);
+        Await.until(() -> count(name) == place);
         return waiter;
     }
 
@@ -41,7 +42,7 @@ class LocksAndElectionsTest extends Served {
     void aCanceledWaitRemovesItsKey() throws Exception {
         client.call(LOCK, 1, "c");
         queue(LOCK, "c", grant(), 2).cancel();
-        Members.until(() -> count("c") == 1);
+        Await.until(() -> count("c") == 1);
     }
 
     @Test
@@ -51,7 +52,7 @@ class LocksAndElectionsTest extends Served {
         String key = "r/" + Long.toHexString(lease);
         RawClient.Exchange abandoned = queue(LOCK, "r", lease, 2);
         RawClient.Exchange repeated = client.begin(LOCK, 1, "r", 2, lease);
-        Members.until(() -> client.call(RawClient.RANGE, 1, key).message(2).number(4) == 2);
+        Await.until(() -> client.call(RawClient.RANGE, 1, key).message(2).number(4) == 2);
         abandoned.cancel();
         client.call(UNLOCK, 1, held);
         Fields won = repeated.next();
@@ -74,13 +75,13 @@ class LocksAndElectionsTest extends Served {
             for (int i = 0; i < crowd; i++) {
                 waiters.begin(LOCK, 1, "w");
             }
-            Members.until(() -> passes("other", lease) && count("w") == 2 + crowd);
+            Await.until(() -> passes("other", lease) && count("w") == 2 + crowd);
             int before = steps.get();
             client.call(UNLOCK, 1, held);
             heir.next();
             assertThat(steps.get() - before).as("the steps of a handover").isLessThan(crowd / 2);
         }
-        Members.until(() -> passes("other", lease) && count("w") == 1);
+        Await.until(() -> passes("other", lease) && count("w") == 1);
     }
 
     private boolean passes(String name, long lease) {

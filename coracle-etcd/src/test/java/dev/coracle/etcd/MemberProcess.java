@@ -1,5 +1,6 @@
 package dev.coracle.etcd;
 
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
 import dev.coracle.testsupport.Ports;
 import java.io.IOException;
@@ -44,7 +45,7 @@ record MemberProcess(String address, Process process) {
     /** A client, once the member listens and its store has started. */
     RawClient connect() throws Exception {
         RawClient client = new RawClient(address).waitingForConnection();
-        Members.until(() -> client.failure(RawClient.RANGE, 1, "k").startsWith("OK"));
+        Await.until(() -> client.failure(RawClient.RANGE, 1, "k").startsWith("OK"));
         return client;
     }
 

@@ -3,7 +3,6 @@ package dev.coracle.etcd;
 import dev.coracle.RaftBuilder;
 import dev.coracle.store.Store;
 import java.time.Duration;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 
 /** Starts members of a store for tests. */
@@ -28,14 +27,5 @@ final class Members {
                         member -> member.raftAddress("127.0.0.1:0").inMemory()));
         store.status();
         return store;
-    }
-
-    /** Asks until the answer is yes. Each try is a request to the server, and the test's timeout ends it. */
-    static void until(Callable<Boolean> condition) throws Exception {
-        while (!condition.call()) {
-            if (Thread.interrupted()) {
-                throw new InterruptedException();
-            }
-        }
     }
 }

@@ -8,6 +8,7 @@ import dev.coracle.node.DiskFile;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Op;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Await;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -69,7 +70,7 @@ class StalledMemberTest {
             RawClient.Exchange watch = client.open(RawClient.WATCH).send(1, Fields.of(1, "quiet"));
             watch.next();
             RawClient.Exchange waiter = client.begin(RawClient.LOCK, 1, "busy", 2, lease);
-            Members.until(
+            Await.until(
                     () -> client.call(RawClient.RANGE, 1, "busy/", 2, "busy0").number(4) == 2);
 
             syncs = new CompletableFuture<>();
@@ -83,7 +84,7 @@ class StalledMemberTest {
             } finally {
                 syncs.complete(true);
             }
-            Members.until(() -> client.failure(RawClient.KEEP_ALIVE, 1, lease).equals(RawClient.OK));
+            Await.until(() -> client.failure(RawClient.KEEP_ALIVE, 1, lease).equals(RawClient.OK));
         }
     }
 }

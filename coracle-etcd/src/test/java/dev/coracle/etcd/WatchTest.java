@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.etcd.internal.call.Limits;
 import dev.coracle.store.StoreLimits;
+import dev.coracle.testsupport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,7 +122,7 @@ class WatchTest extends Served {
         serve(settings -> settings.tick(Duration.ofHours(1)).watchProgressNotifyInterval(Duration.ofMillis(100)));
         RawClient.Exchange stream = watch(1, "idle", 4, true, 7, 3);
         long revision = put("other", "");
-        Members.until(() -> {
+        Await.until(() -> {
             Fields progress = stream.next();
             assertThat(progress.number(ID)).isEqualTo(3);
             return progress.revision() == revision;

@@ -4,8 +4,8 @@ import static dev.coracle.examples.TillParticipant.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.HostClient;
-import dev.coracle.server.testing.Await;
 import dev.coracle.server.testing.Released;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.HostClient;
 import dev.coracle.Member;
-import dev.coracle.server.testing.Await;
 import dev.coracle.server.testing.Released;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Files;

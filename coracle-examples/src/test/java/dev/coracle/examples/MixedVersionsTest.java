@@ -3,8 +3,8 @@ package dev.coracle.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.examples.Participant.Kind;
-import dev.coracle.server.testing.Await;
 import dev.coracle.server.testing.Released;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Files;

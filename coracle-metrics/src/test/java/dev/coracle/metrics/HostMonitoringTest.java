@@ -9,6 +9,7 @@ import dev.coracle.PlacementStatus;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
+import dev.coracle.testsupport.Await;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -16,7 +17,6 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
@@ -147,11 +147,11 @@ class HostMonitoringTest {
                 host.replica("orders", ORDER).orElseThrow().read(own -> own).join();
         synchronized (machine.gate) {
             var unused = host.client("orders", ORDER).propose(1L);
-            Await.until(() -> assertThat(
+            Await.untilAsserted(() -> assertThat(
                             replica("orders").status().activity().vitals().unappliedAge())
                     .isGreaterThan(Duration.ofMillis(500)));
         }
-        Await.until(() -> assertThat(observer.history.events())
+        Await.untilAsserted(() -> assertThat(observer.history.events())
                 .anyMatch(event -> event.text().startsWith("orders took")));
     }
 
@@ -189,7 +189,7 @@ class HostMonitoringTest {
                     .contains("\"zone\":\"south\",\"replicas\":1,")
                     .doesNotContain("survives");
 
-            Await.until(() -> assertThat(second.replicas()).hasSize(1));
+            Await.untilAsserted(() -> assertThat(second.replicas()).hasSize(1));
             assertThat(post(new StatusPage(first, own), "/cluster/2/drain")).isEqualTo(200);
             assertThat(first.replicas()).hasSize(2);
         }
@@ -225,8 +225,6 @@ class HostMonitoringTest {
 
     /** A sample is kept for a second. */
     private static void awaitValue(Gauge gauge, double expected) {
-        while (gauge.value() != expected && !Thread.currentThread().isInterrupted()) {
-            LockSupport.parkNanos(10_000_000);
-        }
+        Await.until(() -> gauge.value() == expected);
     }
 }

@@ -9,6 +9,7 @@ import dev.coracle.HostClient;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.RaftHost;
+import dev.coracle.testsupport.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -54,17 +55,17 @@ class LastBackupTest {
             first.backup(OutputStream.nullOutputStream());
             Instant earlier = first.lastBackup().orElseThrow();
             try (var second = member("2").join(first.raftAddress()).start()) {
-                Await.until(() -> assertThat(second.lastBackup()).contains(earlier));
+                Await.untilAsserted(() -> assertThat(second.lastBackup()).contains(earlier));
                 first.transferLeadership(second.id()).join();
                 client.backup(OutputStream.nullOutputStream());
-                Await.until(() -> assertThat(second.lastBackup())
+                Await.untilAsserted(() -> assertThat(second.lastBackup())
                         .isEqualTo(first.lastBackup())
                         .isNotEqualTo(Optional.of(earlier)));
                 taken = second.lastBackup();
                 // Later versions must read this name.
                 String marker = "last-backup." + Long.toHexString(second.clusterId()) + "-"
                         + taken.orElseThrow().toEpochMilli();
-                Await.until(
+                Await.untilAsserted(
                         () -> assertThat(folder.resolve("2").resolve(marker)).isEmptyFile());
             }
         }

@@ -16,6 +16,7 @@ import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.effects.Topic;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Await;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.OutputStream;
@@ -82,7 +83,7 @@ class PlacedHostsTest {
 
         start("c");
         start("d");
-        Await.until(() -> assertThat(any().placement().join())
+        Await.untilAsserted(() -> assertThat(any().placement().join())
                 .matches(PlacementStatus::isSettled)
                 .matches(status -> status.hosts().stream().allMatch(host -> host.replicas() > 0)));
         any().backup(OutputStream.nullOutputStream());
@@ -198,7 +199,7 @@ class PlacedHostsTest {
                 "NoLeader",
                 "GroupsWithoutLeader");
         awaitPage("\"carts/1\",\"severity\":\"critical\",\"condition\":\"No majority\"", "no majority of the hosts");
-        Await.until(() -> {
+        Await.untilAsserted(() -> {
             synchronized (log) {
                 assertThat(log.list)
                         .extracting(ILoggingEvent::getFormattedMessage)
@@ -255,7 +256,7 @@ class PlacedHostsTest {
 
     private void awaitPage(String... parts) {
         StatusPage page = hosts.firstEntry().getValue().page;
-        Await.until(() -> assertThat(page.get(StatusPage.DATA).join().body())
+        Await.untilAsserted(() -> assertThat(page.get(StatusPage.DATA).join().body())
                 .contains(parts)
                 .doesNotContain("The leader is", " leads\""));
     }
@@ -272,7 +273,7 @@ class PlacedHostsTest {
     /** The first round of scrapes whose joined text passes some assertions. */
     private List<String> scrapes(Consumer<String> assertions) {
         List<String> scrapes = new ArrayList<>();
-        Await.until(() -> {
+        Await.untilAsserted(() -> {
             scrapes.clear();
             hosts.values().forEach(each -> scrapes.add(each.registry.scrape()));
             assertions.accept(String.join("", scrapes));

@@ -17,6 +17,7 @@ import dev.coracle.RequestObserver;
 import dev.coracle.effects.Once;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
@@ -54,7 +55,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The spans as OpenTelemetry's SDK exports them. All data of the application has the word "secret". */
 @Timeout(120)
 class RequestObservationsTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final Duration TICK = Duration.ofMillis(30);
     private static final GroupType<String, String, Echo> ECHO =
             GroupType.of("echo", group -> new Echo(), Codec.utf8(), Codec.utf8());
@@ -141,7 +141,7 @@ class RequestObservationsTest {
         return Raft.builder(new Echo(), Codec.utf8(), Codec.utf8())
                 .raftAddress("127.0.0.1:0")
                 .inMemory()
-                .requestTimeout(PATIENCE)
+                .requestTimeout(Await.TIMEOUT)
                 .requestObserver(observer);
     }
 
@@ -150,7 +150,7 @@ class RequestObservationsTest {
         try (var raft = member().id(7).maxEntryBytes(100).start();
                 var client = RaftClient.builder(Codec.utf8(), Codec.utf8())
                         .addresses(raft.raftAddress())
-                        .requestTimeout(PATIENCE)
+                        .requestTimeout(Await.TIMEOUT)
                         .requestObserver(observer)
                         .open()) {
             var session = raft.openSession().join();
@@ -189,7 +189,7 @@ class RequestObservationsTest {
         });
         String address = Ports.address();
         try (Store early = Store.builder()
-                .requestTimeout(PATIENCE)
+                .requestTimeout(Await.TIMEOUT)
                 .connect(client -> client.addresses(address).requestObserver(observer))) {
             var added = early.counter("secret").addAsync(1);
             retried.await();
@@ -210,18 +210,18 @@ class RequestObservationsTest {
                         .dataDirectory(folder)
                         .segmentBytes(1 << 20)
                         .tickInterval(TICK)
-                        .requestTimeout(PATIENCE)
+                        .requestTimeout(Await.TIMEOUT)
                         .shards("echo", ECHO, 2)
                         .group(Store.GROUP, Store.TYPE)
                         .requestObserver(observer)
                         .start();
                 HostClient client = HostClient.builder()
                         .addresses(host.raftAddress())
-                        .requestTimeout(PATIENCE)
+                        .requestTimeout(Await.TIMEOUT)
                         .requestObserver(observer)
                         .open();
-                Store store = Store.builder().requestTimeout(PATIENCE).on(host)) {
-            host.awaitLeaders(PATIENCE).join();
+                Store store = Store.builder().requestTimeout(Await.TIMEOUT).on(host)) {
+            host.awaitLeaders(Await.TIMEOUT).join();
             for (var shards : List.of(host.shards("echo", ECHO), client.shards("echo", ECHO))) {
                 shards.all().get(1).propose("secret").join();
                 expect("command echo/1 1 OK");
@@ -237,7 +237,7 @@ class RequestObservationsTest {
     @Test
     @Tag("slow")
     void eachCallOfAStoreIsOneSpan() throws Exception {
-        Store.Builder stores = Store.builder().requestTimeout(PATIENCE);
+        Store.Builder stores = Store.builder().requestTimeout(Await.TIMEOUT);
         try (Store own = stores.start(
                         member -> member.raftAddress("127.0.0.1:0").inMemory().requestObserver(observer));
                 Store connected = stores.connect(

@@ -7,11 +7,11 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import dev.coracle.metrics.MonitoringEndpoints.Response;
+import dev.coracle.testsupport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -107,10 +107,7 @@ class StatusPageTest {
             page = new StatusPage(raft, new MemberObserver());
             synchronized (sum.gate) {
                 var unused = raft.propose(1L);
-                while (!data().at("/members/0/condition").asText().equals("Hangs")) {
-                    assertThat(Thread.interrupted()).as("timed out").isFalse();
-                    LockSupport.parkNanos(10_000_000); // Only polls less often.
-                }
+                Await.until(() -> data().at("/members/0/condition").asText().equals("Hangs"));
             }
         }
     }

@@ -10,6 +10,7 @@ import dev.coracle.store.Span;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.StoreStatus;
+import dev.coracle.testsupport.Await;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -17,7 +18,6 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -52,10 +52,7 @@ class StoreMetricsTest {
 
     /** Another thread may count the end of a wait or a hold, just after the caller has learnt of it. */
     private void awaitValue(String name, double expected) {
-        while (scrape().value(name) != expected && !Thread.currentThread().isInterrupted()) {
-            LockSupport.parkNanos(1_000_000);
-        }
-        assertThat(scrape().value(name)).as(name).isEqualTo(expected);
+        Await.untilAsserted(() -> assertThat(scrape().value(name)).as(name).isEqualTo(expected));
     }
 
     @Test

@@ -9,6 +9,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.StateMachine.PinnedState;
 import dev.coracle.StoppedMember;
 import dev.coracle.Verification;
+import dev.coracle.testsupport.Await;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -16,7 +17,6 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -30,7 +30,6 @@ import org.rocksdb.Options;
 
 /** The machine alone, and in real members. */
 class RocksDbStateMachineTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @TempDir
     private Path root;
@@ -167,13 +166,13 @@ class RocksDbStateMachineTest {
         var second = members.start("b", new Words(), first);
         propose(first, "a");
         first.snapshot().get();
-        Verification equal = first.verify(PATIENCE).get();
+        Verification equal = first.verify(Await.TIMEOUT).get();
         assertThat(equal.digests()).hasSize(2);
         assertThat(equal.differing()).isEmpty();
         assertThat(equal.problems()).isEmpty();
 
         second.read(state -> state.apply("only here")).get();
-        assertThat(first.verify(PATIENCE).get().differing()).isNotEmpty();
+        assertThat(first.verify(Await.TIMEOUT).get().differing()).isNotEmpty();
     }
 
     @Test

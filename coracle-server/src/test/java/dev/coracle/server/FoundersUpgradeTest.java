@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.coracle.Member;
-import dev.coracle.server.testing.Await;
 import dev.coracle.server.testing.Released;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,7 +29,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("long")
 @Timeout(180)
 class FoundersUpgradeTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     /** Takes the address, the directory, and the address of the first member. */
     static final class OlderPod {
@@ -76,7 +75,8 @@ class FoundersUpgradeTest {
     @MethodSource("versions")
     void podsThatKeepOrLoseTheirVolumesStayInTheCluster(Path version) throws Exception {
         startOlder(version, 0, 1, 2);
-        try (Store client = Store.builder().requestTimeout(PATIENCE).connect(to -> to.addresses(addresses.get(0)))) {
+        try (Store client =
+                Store.builder().requestTimeout(Await.TIMEOUT).connect(to -> to.addresses(addresses.get(0)))) {
             client.counter("steps").add(1);
         }
 
@@ -128,7 +128,7 @@ class FoundersUpgradeTest {
 
     private Future<Store> start(int pod, String directory) {
         Future<Store> start = threads.submit(() -> Store.builder()
-                .requestTimeout(PATIENCE)
+                .requestTimeout(Await.TIMEOUT)
                 .start(member -> member.founders(addresses.subList(0, 3).toArray(String[]::new))
                         .raftAddress(addresses.get(pod))
                         .dataDirectory(folder.resolve(directory))));

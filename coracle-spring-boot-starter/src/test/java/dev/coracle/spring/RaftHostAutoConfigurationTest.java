@@ -14,6 +14,7 @@ import dev.coracle.RaftListener;
 import dev.coracle.Shards;
 import dev.coracle.metrics.RaftMetrics;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -386,10 +387,8 @@ class RaftHostAutoConfigurationTest {
         return context;
     }
 
-    private static void awaitReady(AnnotationConfigApplicationContext pod) throws InterruptedException {
-        while (!MemberHealth.of(pod.getBean(RaftHost.class)).isUp()) {
-            TimeUnit.MILLISECONDS.sleep(10);
-        }
+    private static void awaitReady(AnnotationConfigApplicationContext pod) {
+        Await.until(() -> MemberHealth.of(pod.getBean(RaftHost.class)).isUp());
     }
 
     @Test

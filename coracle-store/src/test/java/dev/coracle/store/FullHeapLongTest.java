@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Raft;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.testsupport.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,7 +15,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -173,9 +173,9 @@ class FullHeapLongTest {
 
     private void awaitFollower(Raft<?, ?, ?> leader) {
         long commit = leader.status().commit();
-        while (leader.reports().join().get(1).applied() < commit) {
+        Await.until("the follower catches up", () -> {
             assertThat(members.get(members.size() - 1).process().isAlive()).isTrue();
-            LockSupport.parkNanos(50_000_000);
-        }
+            return leader.reports().join().get(1).applied() >= commit;
+        });
     }
 }

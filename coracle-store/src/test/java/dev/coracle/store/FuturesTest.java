@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
 import dev.coracle.RaftException;
+import dev.coracle.testsupport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -102,7 +103,7 @@ class FuturesTest {
         }
         STORE.awaitKeys("race/", 0);
         STORE.awaitKeys("semaphore:race/", 0);
-        OneMember.await(() -> store.activity().holders() == 0);
+        Await.until(() -> store.activity().holders() == 0);
         assertThat(store.activity().lostHolds()).isZero();
     }
 

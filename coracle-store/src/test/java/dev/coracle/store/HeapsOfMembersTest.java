@@ -8,13 +8,12 @@ import dev.coracle.MemberReport;
 import dev.coracle.Raft;
 import dev.coracle.RaftBuilder;
 import dev.coracle.World;
+import dev.coracle.testsupport.Await;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -71,15 +70,6 @@ class HeapsOfMembersTest {
         return store.capacity().orElseThrow();
     }
 
-    private static void await(BooleanSupplier condition) throws InterruptedException {
-        while (!condition.getAsBoolean()) {
-            LockSupport.parkNanos(5_000_000);
-            if (Thread.interrupted()) {
-                throw new InterruptedException();
-            }
-        }
-    }
-
     private static void assertFull(Store store) {
         assertThatThrownBy(() -> store.counter("new").add(1))
                 .isInstanceOfSatisfying(
@@ -95,7 +85,7 @@ class HeapsOfMembersTest {
         Store second = start("second", LARGE, member -> member.join(address));
         Consumer<RaftBuilder<?, ?, ?>> learner = member -> member.join(address).learner(true);
         Store small = start("third", SMALL, learner);
-        await(() -> capacity(first).heapLimitBytes() < SMALL.maxBytes());
+        Await.until(() -> capacity(first).heapLimitBytes() < SMALL.maxBytes());
         for (int i = 0; !capacity(first).growthRefused(); i++) {
             first.keys().put(Op.put("k" + i, VALUE)).join();
         }
@@ -103,7 +93,7 @@ class HeapsOfMembersTest {
         stores.add(client);
         List.of(first, second, client).forEach(HeapsOfMembersTest::assertFull);
         assertThat(client.counter("new").get()).isZero();
-        await(() -> capacity(second).growthRefused());
+        Await.until(() -> capacity(second).growthRefused());
         assertThat(MemberReport.problems(raft(second).reports().join()))
                 .anyMatch(problem -> problem.contains("the store is full: the heap of node 3"));
         assertThat(raft(first).status().isReady()).isTrue();
@@ -119,15 +109,15 @@ class HeapsOfMembersTest {
         assertFull(first);
 
         Store grown = start("third", LARGE, learner);
-        await(() -> !capacity(second).growthRefused());
+        Await.until(() -> !capacity(second).growthRefused());
         assertThat(first.counter("grown").add(1)).isEqualTo(1);
 
         grown.close();
         start("third", SMALL, learner);
-        await(() -> capacity(second).growthRefused());
+        Await.until(() -> capacity(second).growthRefused());
         assertFull(first);
         raft(second).remove(3).join();
-        await(() -> !capacity(second).growthRefused());
+        Await.until(() -> !capacity(second).growthRefused());
         assertThat(first.counter("removed").add(1)).isEqualTo(1);
     }
 }

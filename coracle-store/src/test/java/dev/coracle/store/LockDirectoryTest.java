@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.store.internal.facade.DefaultStore;
+import dev.coracle.testsupport.Await;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -35,7 +36,7 @@ class LockDirectoryTest {
     }
 
     private LockState await(String name, Predicate<LockState> condition) {
-        OneMember.await(() -> locks.find(name).join().stream().anyMatch(condition));
+        Await.until(() -> locks.find(name).join().stream().anyMatch(condition));
         return locks.find(name).join().get(0);
     }
 

@@ -2,6 +2,7 @@ package dev.coracle.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.coracle.testsupport.Await;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -31,7 +32,7 @@ class LockWithoutRoomTest {
 
                 member.setLimits(status.limits());
 
-                OneMember.await(() -> "worker".equals(holder().process()));
+                Await.until(() -> "worker".equals(holder().process()));
             }
         }
     }

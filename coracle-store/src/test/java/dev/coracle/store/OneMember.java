@@ -1,12 +1,9 @@
 package dev.coracle.store;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
+import dev.coracle.testsupport.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -58,14 +55,6 @@ final class OneMember implements BeforeAllCallback, AfterAllCallback {
 
     void awaitKeys(String prefix, long count) {
         Op.Get get = Op.get(Span.prefix(prefix)).withContent(Op.Get.Content.COUNT);
-        await(() -> member().keys().get(get).join().count() == count);
-    }
-
-    /** Waits until a condition holds, or the test's timeout interrupts it. */
-    static void await(BooleanSupplier condition) {
-        while (!condition.getAsBoolean()) {
-            assertThat(Thread.currentThread().isInterrupted()).isFalse();
-            LockSupport.parkNanos(1_000_000);
-        }
+        Await.until(() -> member().keys().get(get).join().count() == count);
     }
 }

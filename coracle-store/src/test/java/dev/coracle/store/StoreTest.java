@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.coracle.Codec;
 import dev.coracle.StoppedMember;
 import dev.coracle.World;
+import dev.coracle.testsupport.Await;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
@@ -82,10 +83,7 @@ class StoreTest {
 
     /** Another thread may count the end of a wait or a hold, just after the caller has learnt of it. */
     private static void awaitActivity(Store store, StoreActivity expected) {
-        while (!store.activity().equals(expected) && !Thread.currentThread().isInterrupted()) {
-            LockSupport.parkNanos(1_000_000);
-        }
-        assertThat(store.activity()).isEqualTo(expected);
+        Await.untilAsserted(() -> assertThat(store.activity()).isEqualTo(expected));
     }
 
     private static KeyValue firstEntry(String prefix) {

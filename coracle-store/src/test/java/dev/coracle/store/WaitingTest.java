@@ -8,6 +8,7 @@ import dev.coracle.store.internal.client.PollKind;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.member.StoreMember;
 import dev.coracle.store.internal.model.Keyspace;
+import dev.coracle.testsupport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,8 +19,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -91,13 +90,6 @@ class WaitingTest {
         return keys.size() - keys.ascending(Span.prefix("coracle:process:")).size();
     }
 
-    private static void await(BooleanSupplier condition) {
-        while (!condition.getAsBoolean() && !Thread.currentThread().isInterrupted()) {
-            LockSupport.parkNanos(1_000_000);
-        }
-        assertThat(condition.getAsBoolean()).isTrue();
-    }
-
     @Test
     @Tag("slow")
     void onlyTheOldestWaiterOfAProcessAsksForItsTurn() throws Exception {
@@ -110,7 +102,7 @@ class WaitingTest {
                     return hold.token();
                 }
             }));
-            await(() -> keys() == 1 + waiters.size());
+            Await.until(() -> keys() == 1 + waiters.size());
         }
         assertThat(turnQuestions).hasValueLessThan(waiters.size() / 2);
 
@@ -134,7 +126,7 @@ class WaitingTest {
                 .toList();
         Hold first = member.lock("billing").acquire();
         Future<Hold> waiter = threads.submit(() -> client.lock("billing").acquire());
-        await(() -> keys() == 2);
+        Await.until(() -> keys() == 2);
 
         first.close();
         waiter.get().close();
@@ -160,7 +152,7 @@ class WaitingTest {
                     waiter.complete(Optional.empty());
                 }
             });
-            await(() -> waiter.isDone() || keys() == 2);
+            Await.until(() -> waiter.isDone() || keys() == 2);
             client.status();
             first.close();
 
@@ -168,7 +160,7 @@ class WaitingTest {
             failed = readingsUntilError.getAndSet(-1) < 0;
             assertThat(hold.isPresent() || failed).as("step %d", step).isTrue();
             hold.ifPresent(Hold::close);
-            await(() -> keys() == 0);
+            Await.until(() -> keys() == 0);
         }
     }
 
@@ -180,7 +172,7 @@ class WaitingTest {
             readingsUntilError.set(step);
             client.keys().put(Op.put("a", "").withTtl(Duration.ofMillis(1))).join();
 
-            await(() -> keys() == 0 && readingsUntilError.get() < 0);
+            Await.until(() -> keys() == 0 && readingsUntilError.get() < 0);
         }
     }
 }

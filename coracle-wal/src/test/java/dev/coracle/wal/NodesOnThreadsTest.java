@@ -18,6 +18,7 @@ import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RaftLogger;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.testsupport.Await;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -34,7 +35,6 @@ import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -58,7 +58,6 @@ class NodesOnThreadsTest {
     private static final int WRITES_A_ROUND = 250;
     private static final int MEMBERS = 3;
     private static final int OPEN_WRITES = 24;
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(120);
     private static final long DEADLINE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** For writes to a member that is cut off. They cannot succeed, and would soon keep all others waiting for room. */
@@ -140,15 +139,11 @@ class NodesOnThreadsTest {
         }
     }
 
-    private void await(String what, BooleanSupplier condition) throws InterruptedException {
-        long end = System.nanoTime() + PATIENCE_NANOS;
-        // Nothing tells when all is quiet; so it is asked now and then.
-        CountDownLatch never = new CountDownLatch(1);
-        while (!condition.getAsBoolean()) {
+    private void await(String what, BooleanSupplier condition) {
+        Await.until(what, () -> {
             failOnTrouble();
-            assertThat(System.nanoTime() - end).as("waiting for %s", what).isNegative();
-            var unused = never.await(1, TimeUnit.MILLISECONDS);
-        }
+            return condition.getAsBoolean();
+        });
         failOnTrouble();
     }
 
@@ -417,7 +412,7 @@ class NodesOnThreadsTest {
             stopped = true;
             thread.join();
             // Each ends, at the latest with its deadline.
-            assertThat(room.tryAcquire(OPEN_WRITES, PATIENCE_NANOS, TimeUnit.NANOSECONDS))
+            assertThat(room.tryAcquire(OPEN_WRITES, Await.TIMEOUT.toNanos(), TimeUnit.NANOSECONDS))
                     .isTrue();
         }
 

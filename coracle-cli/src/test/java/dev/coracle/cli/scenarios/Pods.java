@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Member;
 import dev.coracle.commands.ClusterCommand;
 import dev.coracle.effects.Event;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -21,7 +22,6 @@ import picocli.CommandLine;
 
 /** The pods of one shape, in this process, and an operator who has their probes and the command line. */
 final class Pods implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final Shape shape;
     private final Path directory;
@@ -224,7 +224,7 @@ final class Pods implements AutoCloseable {
 
     /** Repeats a step until it succeeds. An election may fail any request. */
     static void repeat(Runnable step) {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + Await.TIMEOUT.toNanos();
         while (true) {
             try {
                 step.run();

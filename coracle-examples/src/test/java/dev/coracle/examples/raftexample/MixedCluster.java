@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.raft.Message;
-import dev.coracle.server.testing.Await;
+import dev.coracle.testsupport.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
@@ -26,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Processes of both programs that form one cluster, what was written to them, and how to wait for what they do. */
 final class MixedCluster implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
     private static final int WRITERS = 48;
     private static final int MOST_IN_BACKGROUND = 1_300;
     private static final byte[] NOTHING = new byte[0];
@@ -82,8 +82,8 @@ final class MixedCluster implements AutoCloseable {
 
     // ---- waiting
 
-    void await(String what, Await.Condition condition) throws Exception {
-        Await.until(PATIENCE, what, condition);
+    void await(String what, Callable<Boolean> condition) throws Exception {
+        Await.until(what, condition);
     }
 
     /** The member that was elected last, if it still runs. */

@@ -36,6 +36,7 @@ import dev.coracle.internal.state.Replica;
 import dev.coracle.internal.state.Sessions;
 import dev.coracle.node.StorageObserver;
 import dev.coracle.raft.Bytes;
+import dev.coracle.testsupport.Await;
 import java.io.InputStream;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -286,7 +287,7 @@ class ApplicationCodeTest {
             repeated.add(raft.session(session.id(), 1).propose("x", SHORT));
         }
         for (CompletableFuture<String> request : repeated) {
-            Cluster.until("the request ends", request::isDone);
+            Await.until("the request ends", request::isDone);
             assertThat(failure(request).certainty()).isEqualTo(UNKNOWN);
         }
         gate.release(repeated.size());
@@ -300,7 +301,7 @@ class ApplicationCodeTest {
         CompletableFuture<String> read = raft.read(this::hang);
         CompletableFuture<String> callback = read.thenApply(text -> text);
         gate.release();
-        Cluster.until("the read is done", read::isDone);
+        Await.until("the read is done", read::isDone);
         ClientSession<String, String> session = raft.openSession().get();
         for (CompletableFuture<?> future : List.of(
                 session.propose("x"), raft.reports(), raft.snapshot(), raft.awaitLeader(), raft.statusAsync())) {

@@ -23,6 +23,7 @@ import dev.coracle.node.FileDisk;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.EntryId;
+import dev.coracle.testsupport.Await;
 import dev.coracle.wal.FileSnapshotStore;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -107,13 +108,13 @@ class DiskMachineTest {
     private <S extends FileJournal> Raft<String, Long, S> startWithTwoSegments(S machine) throws Exception {
         Raft<String, Long, S> raft = start("a", machine);
         // After that the leader appends nothing by itself.
-        Cluster.until(
+        Await.until(
                 "the switch", () -> Internals.engine(raft).replica().required().onDisk());
         for (String line : List.of("one", "two")) {
             raft.propose(line).join();
             raft.snapshot().join();
         }
-        Cluster.until("one checkpoint", () -> checkpoints("a").size() == 1);
+        Await.until("one checkpoint", () -> checkpoints("a").size() == 1);
         return raft;
     }
 
@@ -256,11 +257,11 @@ class DiskMachineTest {
     }
 
     private static void awaitWarning(Raft<?, ?, ?> raft, String text) {
-        Cluster.until("a warning", () -> raft.status().warnings().toString().contains(text));
+        Await.until("a warning", () -> raft.status().warnings().toString().contains(text));
     }
 
     private static void awaitVoters(Raft<?, ?, ?> raft, int count) {
-        Cluster.until(
+        Await.until(
                 count + " voters", () -> raft.status().configuration().voters().size() == count);
     }
 
@@ -278,7 +279,7 @@ class DiskMachineTest {
         awaitWarning(raft, "segments/0 does not match its checksum");
         assertThat(raft.propose("three").join()).isEqualTo(3);
         Files.writeString(root.resolve("a/state/segments/0"), "one\n");
-        Cluster.until("no warning", () -> raft.status().warnings().isEmpty());
+        Await.until("no warning", () -> raft.status().warnings().isEmpty());
         raft.backup(OutputStream.nullOutputStream());
     }
 
@@ -295,7 +296,7 @@ class DiskMachineTest {
         assertThatThrownBy(() -> a.backup(OutputStream.nullOutputStream()))
                 .hasMessageContaining("segments/0 does not match its checksum");
 
-        Cluster.until("the handover", () -> b.status().leader() == b.id());
+        Await.until("the handover", () -> b.status().leader() == b.id());
         assertThat(b.propose("three").join()).isEqualTo(3);
         try (ClusterClient client = ClusterClient.open(List.of(addresses.get("a"), addresses.get("b")))) {
             client.backup(OutputStream.nullOutputStream());
@@ -487,7 +488,7 @@ class DiskMachineTest {
         assertThatThrownBy(() -> start("a", new FileJournal())).hasMessageContaining("is in use");
 
         returns.complete(1L);
-        Cluster.until("the unlocking", () -> {
+        Await.until("the unlocking", () -> {
             try {
                 return lines(start("a", new FileJournal())).equals(List.of("one"));
             } catch (StartException | StorageException e) {
@@ -538,7 +539,7 @@ class DiskMachineTest {
 
         b.close();
         var last = start("b", new MovingJournal());
-        Cluster.until("a checkpoint", () -> {
+        Await.until("a checkpoint", () -> {
             last.snapshot().join();
             return Files.exists(root.resolve("b/checkpoints"));
         });
@@ -584,7 +585,7 @@ class DiskMachineTest {
 
         last.close();
         start("b", new FileJournal());
-        Cluster.until(
+        Await.until(
                 "the switch", () -> Internals.engine(alone).replica().required().onDisk());
         alone.snapshot().join();
         assertThat(newestIsCheckpoint("a")).isTrue();

@@ -11,6 +11,7 @@ import dev.coracle.RaftBuilder;
 import dev.coracle.StoppedMember;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
+import dev.coracle.testsupport.Await;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -166,7 +167,7 @@ class LinkedPartsTest {
         try (var raft = builder("a").start()) {
             write(raft, "two");
             write(raft, "three");
-            Cluster.until("the deletion of the stage", () -> !Files.exists(other.resolve("checkpoint-2")));
+            Await.until("the deletion of the stage", () -> !Files.exists(other.resolve("checkpoint-2")));
         }
         assertThat(startAndWrite("a", "four")).containsExactly("one", "two", "three", "four");
     }

@@ -3,8 +3,8 @@ package dev.coracle.internal.future;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.Cluster;
 import dev.coracle.World;
+import dev.coracle.testsupport.Await;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,7 +81,7 @@ class PromiseTest {
         CompletableFuture<String> waited = new CompletableFuture<>();
         Thread waiter = new Thread(() -> waited.complete(promise.join()));
         waiter.start();
-        Cluster.until("it waits", () -> waiter.getState() == Thread.State.WAITING);
+        Await.until("it waits", () -> waiter.getState() == Thread.State.WAITING);
         answerOnNode(p -> p.answer("x"), promise);
         assertThat(waited.get(20, TimeUnit.SECONDS)).isEqualTo("x");
         assertThat(promise).isCompletedWithValue("x");
@@ -214,7 +214,7 @@ class PromiseTest {
         for (FutureTask<String> wait : waits) {
             Thread thread = new Thread(wait);
             thread.start();
-            Cluster.until("it waits", () -> LockSupport.getBlocker(thread) != null);
+            Await.until("it waits", () -> LockSupport.getBlocker(thread) != null);
         }
         assertThatThrownBy(() -> promise.get(1, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
         promise.answer("x");

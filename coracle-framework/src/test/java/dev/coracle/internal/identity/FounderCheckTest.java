@@ -17,6 +17,7 @@ import dev.coracle.World;
 import dev.coracle.internal.member.Engines;
 import dev.coracle.internal.process.Hosts;
 import dev.coracle.internal.settings.Settings;
+import dev.coracle.testsupport.Await;
 import dev.coracle.transport.grpc.Handshake;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -90,8 +91,7 @@ class FounderCheckTest {
         Raft<String, Long, Journal> member = cluster.start(name, settings);
         member.propose("before the call").join();
         cluster.start("b");
-        Cluster.until(
-                "it is warned", () -> member.status().warnings().toString().contains("of another cluster"));
+        Await.until("it is warned", () -> member.status().warnings().toString().contains("of another cluster"));
         member.propose("after the call").join();
     }
 
@@ -150,7 +150,7 @@ class FounderCheckTest {
             replayed.set(true);
         });
 
-        Cluster.until(
+        Await.until(
                 "the call is judged",
                 () -> stopped.isDone() || !check.warnings().isEmpty());
         assertThat(stopped.isDone()).isEqualTo(alone);
@@ -194,7 +194,7 @@ class FounderCheckTest {
         String address = Cluster.freeAddresses(1).get(0);
         cluster.start("a", builder -> builder.raftAddress(address)).close();
         long founded = System.currentTimeMillis();
-        Cluster.until("ids have a later time", () -> System.currentTimeMillis() > founded + 16);
+        Await.until("ids have a later time", () -> System.currentTimeMillis() > founded + 16);
         cluster.start("unmounted", builder -> builder.raftAddress(address));
         cluster.start("b", builder -> builder.join(address));
         cluster.stop("unmounted");

@@ -2,7 +2,7 @@ package dev.coracle.internal.membership;
 
 import static dev.coracle.Cluster.leaderOf;
 import static dev.coracle.Cluster.lines;
-import static dev.coracle.Cluster.until;
+import static dev.coracle.testsupport.Await.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;

@@ -40,6 +40,7 @@ import dev.coracle.raft.RawNode;
 import dev.coracle.raft.Ready;
 import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.testsupport.Await;
 import dev.coracle.transport.grpc.GrpcClient;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -146,7 +147,7 @@ final class FakeRaftify implements AutoCloseable {
         String address = Cluster.freeAddresses(1).get(0);
         FakeRaftify node = new FakeRaftify(1, address, Map.of(1L, address));
         node.campaign();
-        Cluster.until("it leads", () -> node.leader() == 1);
+        Await.until("it leads", () -> node.leader() == 1);
         return node;
     }
 

@@ -33,6 +33,7 @@ import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.raft.Message;
+import dev.coracle.testsupport.Await;
 import dev.coracle.transport.grpc.GrpcClient;
 import dev.coracle.transport.grpc.GrpcTransport;
 import dev.coracle.transport.grpc.GrpcTransportConfig;
@@ -198,7 +199,7 @@ class RaftRsClusterTest {
         b = cluster.start("b", builder -> builder.raftAddress(address));
         assertThat(Cluster.lines(b)).containsExactly("one", "two");
         Raft<String, Long, Journal> again = b;
-        Cluster.until(
+        Await.until(
                 "b knows where d is",
                 () -> again.members().stream()
                         .anyMatch(member ->

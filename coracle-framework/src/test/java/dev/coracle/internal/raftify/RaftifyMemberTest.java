@@ -23,6 +23,7 @@ import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
+import dev.coracle.testsupport.Await;
 import dev.coracle.transport.grpc.GrpcClient;
 import io.grpc.InsecureChannelCredentials;
 import java.nio.file.Path;
@@ -80,7 +81,7 @@ class RaftifyMemberTest {
     }
 
     private static void same(Raft<String, Long, Journal> ours, FakeRaftify theirs, String... lines) {
-        Cluster.until(
+        Await.until(
                 "the same lines",
                 () -> stale(ours).equals(List.of(lines)) && theirs.lines().equals(stale(ours)));
     }
@@ -90,7 +91,7 @@ class RaftifyMemberTest {
     }
 
     private static StopReason.Kind endOf(Raft<String, Long, Journal> raft) {
-        Cluster.until("its end", () -> raft.stopped().isDone());
+        Await.until("its end", () -> raft.stopped().isDone());
         return raft.stopped().join().kind();
     }
 
@@ -182,13 +183,13 @@ class RaftifyMemberTest {
         FakeRaftify two = raftify(2, address, Map.of(1L, one.address()));
         one.change(ConfChangeType.ADD_NODE, 2, address);
         // A ticket from who does not lead.
-        Cluster.until("it follows", () -> two.leader() == 1);
+        Await.until("it follows", () -> two.leader() == 1);
         Raft<String, Long, Journal> three = join("c", two);
         assertThat(three.id()).isEqualTo(3);
         assertThat(three.propose("a").join()).isEqualTo(1);
         Cluster.handOver(three, 2);
         assertThat(three.propose("b").join()).isEqualTo(2);
-        Cluster.until("ours leads", () -> {
+        Await.until("ours leads", () -> {
             // The fake gives a transfer up after its short election timeout.
             two.transferTo(3);
             return three.leader().map(Member::id).orElse(0L) == 3;
@@ -200,7 +201,7 @@ class RaftifyMemberTest {
         same(three, two, "a", "b", "c", "d");
         one.close();
         // What is handed to a leader that is dying may be lost, and nobody knows.
-        Cluster.until("another one leads", () -> three.leader().map(Member::id).orElse(1L) != 1);
+        Await.until("another one leads", () -> three.leader().map(Member::id).orElse(1L) != 1);
         assertThat(three.propose("e").join()).isEqualTo(5);
         same(three, two, "a", "b", "c", "d", "e");
         // Entries of ours are such as raftify's nodes can apply: each with a number.
@@ -218,7 +219,7 @@ class RaftifyMemberTest {
         two.propose("a").join();
         two.leave().join();
         assertThat(endOf(two)).isEqualTo(StopReason.Kind.LEFT);
-        Cluster.until("one is alone", () -> one.configuration().voters().equals(List.of(1L)));
+        Await.until("one is alone", () -> one.configuration().voters().equals(List.of(1L)));
         one.propose("b");
     }
 
@@ -230,7 +231,7 @@ class RaftifyMemberTest {
         Raft<String, Long, Journal> three = join("c", one);
         three.propose("a").join();
         // Like raftify, it drops a change while another one is under way.
-        Cluster.until("all vote", () -> one.configuration().voters().size() == 3);
+        Await.until("all vote", () -> one.configuration().voters().size() == 3);
         one.forgetEarly();
         one.change(ConfChangeType.REMOVE_NODE, 2, two.raftAddress());
         assertThat(endOf(two)).isEqualTo(StopReason.Kind.REMOVED);
@@ -250,7 +251,7 @@ class RaftifyMemberTest {
         three.propose("a").join();
         one.mute(true);
         cluster.stop("c");
-        Cluster.until("it has asked", () -> one.asked() > 1);
+        Await.until("it has asked", () -> one.asked() > 1);
         assertThat(two.stopped().isDone()).isFalse();
         one.mute(false);
         cluster.start("c", builder -> builder.raftAddress(three.raftAddress()));
@@ -264,11 +265,11 @@ class RaftifyMemberTest {
         FakeRaftify two = raftify(2, address, Map.of(1L, one.address())).withoutCompaction();
         one.change(ConfChangeType.ADD_NODE, 2, address);
         one.propose("a");
-        Cluster.until("two has it", () -> two.lines().size() == 1);
+        Await.until("two has it", () -> two.lines().size() == 1);
         one.change(ConfChangeType.REMOVE_NODE, 2, address);
         one.change(ConfChangeType.ADD_NODE, 2, address);
         one.transferTo(2);
-        Cluster.until("two leads", () -> two.leader() == 2);
+        Await.until("two leads", () -> two.leader() == 2);
         // A leader takes no change before it has applied what was there when it was elected, and says nothing.
         two.propose("b");
         two.change(ConfChangeType.REMOVE_NODE, 1, one.address());
@@ -293,7 +294,7 @@ class RaftifyMemberTest {
         cluster.stop("c");
         a.remove(3).join();
         a.propose("two").join();
-        Cluster.until(
+        Await.until(
                 "b has applied both", () -> b.status().applied() >= a.status().applied());
         // No entry says it any more, and no snapshot does.
         a.snapshot().join();

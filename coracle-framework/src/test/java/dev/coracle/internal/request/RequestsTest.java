@@ -14,6 +14,7 @@ import dev.coracle.Journal;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.StopReason;
+import dev.coracle.testsupport.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,11 +73,11 @@ class RequestsTest {
         CompletableFuture<List<String>> read =
                 leader.read(Consistency.LINEARIZABLE, Journal::lines, Duration.ofMillis(500));
         // It may be in the leader's log, and may be there when the others are back.
-        Cluster.until("both have ended", () -> proposal.isDone() && read.isDone());
+        Await.until("both have ended", () -> proposal.isDone() && read.isDone());
         assertThat(failure(proposal::join).certainty()).isNotEqualTo(RaftException.Certainty.NOT_DONE);
         assertThat(failure(read::join).certainty()).isEqualTo(RaftException.Certainty.RETRY);
         // By now there is no leader, and certainly nothing is done.
-        Cluster.until("it has stepped down", () -> leader.leader().isEmpty());
+        Await.until("it has stepped down", () -> leader.leader().isEmpty());
         RaftException refused =
                 failure(() -> leader.propose("three", Duration.ofMillis(300)).join());
         assertThat(refused.kind()).isEqualTo(RaftException.Kind.NO_LEADER);
@@ -218,7 +219,7 @@ class RequestsTest {
         assertThat(other.propose("two").join()).isEqualTo(2);
         other.close();
         CompletableFuture<Long> late = other.propose("three");
-        Cluster.until("it has ended", late::isDone);
+        Await.until("it has ended", late::isDone);
         assertThat(failure(late::join).kind()).isEqualTo(RaftException.Kind.STOPPED);
     }
 

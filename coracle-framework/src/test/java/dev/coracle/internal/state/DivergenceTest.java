@@ -14,6 +14,7 @@ import dev.coracle.TamperedWorld;
 import dev.coracle.node.Transport;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.Message;
+import dev.coracle.testsupport.Await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -205,7 +206,7 @@ class DivergenceTest {
         long last = Internals.engine(rafts.get(0)).replica().hash().index();
         for (Raft<String, Long, Journal> raft : rafts) {
             HashChain chain = Internals.engine(raft).replica().hash();
-            Cluster.until(
+            Await.until(
                     "it has caught up",
                     () -> chain.index() >= last || raft.stopped().isDone());
         }

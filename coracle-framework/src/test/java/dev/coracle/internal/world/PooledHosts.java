@@ -34,8 +34,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /** Three hosts with real nodes, pools and shared logs. Messages pass in memory, in one frame for each flush. */
 final class PooledHosts implements AutoCloseable {
@@ -48,14 +46,6 @@ final class PooledHosts implements AutoCloseable {
             hosts.add(new Host(id, directory.resolve("host-" + id), groups));
         }
         hosts.forEach(Host::start);
-    }
-
-    static void await(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (!condition.getAsBoolean()) {
-            assertThat(deadline - System.nanoTime()).as("time left to wait").isPositive();
-            LockSupport.parkNanos(1_000_000);
-        }
     }
 
     /** Returns the replica that believes to lead a group, or else the first. */

@@ -1,6 +1,5 @@
 package dev.coracle.internal.world;
 
-import static dev.coracle.internal.world.PooledHosts.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.World;
@@ -8,6 +7,7 @@ import dev.coracle.internal.world.PooledHosts.Replica;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.testsupport.Await;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +34,7 @@ class RealPoolsTest {
     @AfterEach
     void allThreadsEnd() {
         gate.complete(true);
-        await(() -> Thread.getAllStackTraces().keySet().stream()
+        Await.until(() -> Thread.getAllStackTraces().keySet().stream()
                 .noneMatch(thread -> thread.getName().contains("pooled")));
     }
 
@@ -56,7 +56,7 @@ class RealPoolsTest {
                 }
                 var unused = cluster.propose(group);
             }
-            await(() -> blocked.get() == 3 * 8);
+            Await.until(() -> blocked.get() == 3 * 8);
             proposeToEach(cluster, 9, 16);
             CompletableFuture<Boolean> fired = new CompletableFuture<>();
             try (World.Worker timer = cluster.leader(1).threads.worker("coracle-timer-1")) {
@@ -94,7 +94,7 @@ class RealPoolsTest {
         try (PooledHosts cluster = new PooledHosts(directory, 4)) {
             proposeToEach(cluster, 0, 4);
             List<Replica> replicas = cluster.hosts.get(0).replicas;
-            await(() -> replicas.stream().allMatch(replica -> replica.count > 0));
+            Await.until(() -> replicas.stream().allMatch(replica -> replica.count > 0));
             AtomicInteger blocked = new AtomicInteger();
             Runnable hang = () -> {
                 blocked.incrementAndGet();
@@ -110,7 +110,7 @@ class RealPoolsTest {
                 @Override
                 public void failed(Failure failure) {}
             });
-            await(() -> blocked.get() == 2);
+            Await.until(() -> blocked.get() == 2);
 
             replicas.stream().map(Replica::stop).toList().forEach(CompletableFuture::join);
             assertThat(replicas)

@@ -8,6 +8,7 @@ import dev.coracle.node.AgentRunner;
 import dev.coracle.node.Clock;
 import dev.coracle.node.internal.pool.AgentPool.Handle;
 import dev.coracle.node.transport.Burst;
+import dev.coracle.testsupport.Await;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,7 +122,7 @@ class AgentPoolTest {
         }
 
         Probe awaitCalls(int count) {
-            await(() -> calls.get() >= count);
+            Await.until(() -> calls.get() >= count);
             return this;
         }
     }
@@ -168,17 +169,9 @@ class AgentPoolTest {
         closePool = growing::close;
     }
 
-    private static void await(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-        while (!condition.getAsBoolean()) {
-            assertThat(deadline - System.nanoTime()).as("time left to wait").isPositive();
-            Thread.yield();
-        }
-    }
-
     /** Waits until no agent is ready, and each thread sleeps in the pool. */
     private void awaitIdle() {
-        await(() -> {
+        Await.until(() -> {
             synchronized (pool.lock) {
                 return pool.first == null
                         && (!(pool instanceof Rounds) || probes.stream().allMatch(each -> each.handle.runner() == null))
@@ -201,7 +194,7 @@ class AgentPoolTest {
         gate.complete(true);
         probes.forEach(probe -> probe.handle.withdraw());
         closePool.run();
-        await(() -> liveThreads() == 0);
+        Await.until(() -> liveThreads() == 0);
         assertThat(errors).isEmpty();
     }
 
@@ -222,7 +215,7 @@ class AgentPoolTest {
         Probe idle = new Probe().addAndRest();
         time.addAndGet(TimeUnit.DAYS.toNanos(1));
         new Probe().addAndRest();
-        await(() -> threads.stream().allMatch(each -> each.getState() == Thread.State.WAITING));
+        Await.until(() -> threads.stream().allMatch(each -> each.getState() == Thread.State.WAITING));
         assertThat(idle.calls).hasValue(1);
     }
 
@@ -282,7 +275,7 @@ class AgentPoolTest {
             probe.add();
         }
         gate.complete(true);
-        await(() -> events.size() == 8);
+        Await.until(() -> events.size() == 8);
         assertThat(events).containsExactly("a", "a", "b", "b", "a", "a", "b", "b");
     }
 
@@ -293,7 +286,7 @@ class AgentPoolTest {
         new Probe().does(() -> Thread.currentThread().interrupt()).add();
         new Probe().does(() -> events.add("" + Thread.interrupted())).add();
         gate.complete(true);
-        await(() -> !events.isEmpty());
+        Await.until(() -> !events.isEmpty());
         assertThat(events).containsExactly("false");
     }
 
@@ -343,14 +336,14 @@ class AgentPoolTest {
         GrowingPool growing = (GrowingPool) pool;
         inFailingStart = () -> {
             gate.complete(true);
-            await(() -> LockSupport.getBlocker(worker) == pool);
+            Await.until(() -> LockSupport.getBlocker(worker) == pool);
             growing.execute(() -> ran.complete(true));
         };
         failingStarts.set(1);
 
         growing.execute(() -> {});
 
-        await(ran::isDone);
+        Await.until(ran::isDone);
     }
 
     @Test
@@ -403,11 +396,11 @@ class AgentPoolTest {
         startGrowing(1, 1);
         Probe probe = new Probe().addAndRest();
         closePool.run();
-        await(() -> liveThreads() == 0);
+        Await.until(() -> liveThreads() == 0);
         probe.dueNanos = MILLI;
         ((GrowingPool) pool).execute(probe.wake).awaitEnd();
         probe.awaitCalls(2);
-        await(() -> probe.handle.runner() == null);
+        Await.until(() -> probe.handle.runner() == null);
         time.set(MILLI);
         probe.awaitCalls(3);
     }
@@ -435,7 +428,7 @@ class AgentPoolTest {
                 new Probe().does(() -> events.add("a")).add(),
                 new Probe().does(() -> events.add("b")).add());
         // If this thread is held up, the burst's timer takes the flushes away. The attempt is then repeated.
-        await(() -> {
+        Await.until(() -> {
             rounds.doWork(0);
             events.clear();
             Burst.run(
@@ -548,7 +541,7 @@ class AgentPoolTest {
 
     /** Moves the clock until the condition holds. */
     private void passTimeUntil(BooleanSupplier condition) {
-        await(() -> time.addAndGet(GrowingPool.LOOK_NANOS) > 0 && condition.getAsBoolean());
+        Await.until(() -> time.addAndGet(GrowingPool.LOOK_NANOS) > 0 && condition.getAsBoolean());
     }
 
     @Test
@@ -611,7 +604,7 @@ class AgentPoolTest {
             underWay = waiting.getAndSet(0);
             int expected = underWay;
             database.getAndSet(new CompletableFuture<>()).complete(true);
-            await(() -> waiting.get() >= expected);
+            Await.until(() -> waiting.get() >= expected);
         }
         assertThat(underWay).isEqualTo(16);
         assertThat(threads).hasSizeLessThanOrEqualTo(1 + 16 + 2);
@@ -622,7 +615,7 @@ class AgentPoolTest {
         awaitAllWaiting();
         long before = clockReads.get();
         time.addAndGet(GrowingPool.LOOK_NANOS);
-        await(() -> {
+        Await.until(() -> {
             LockSupport.unpark(threads.get(0));
             return clockReads.get() > before + 1;
         });
@@ -630,7 +623,7 @@ class AgentPoolTest {
     }
 
     private void awaitAllWaiting() {
-        await(() -> threads.stream().noneMatch(each -> each.getState() == Thread.State.RUNNABLE));
+        Await.until(() -> threads.stream().noneMatch(each -> each.getState() == Thread.State.RUNNABLE));
     }
 
     @Test
@@ -645,7 +638,7 @@ class AgentPoolTest {
                     })
                     .add();
         }
-        await(() -> turns.get() == 200);
+        Await.until(() -> turns.get() == 200);
         assertThat(threads).hasSize(1 + 1);
     }
 
@@ -672,7 +665,7 @@ class AgentPoolTest {
         passTimeUntil(() -> timed.calls.get() == 2);
         Probe waiting = new Probe().add();
         time.addAndGet(1000 * MILLI);
-        await(() -> threads.get(0).getState() == Thread.State.WAITING);
+        Await.until(() -> threads.get(0).getState() == Thread.State.WAITING);
         gate.complete(true);
         waiting.awaitCalls(1);
         assertThat(threads).hasSize(1 + 2);

@@ -18,7 +18,7 @@ import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
-import dev.coracle.server.testing.Await;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import dev.coracle.transport.grpc.GrpcClient;
 import dev.coracle.transport.grpc.RaftServiceClient;

@@ -2,7 +2,7 @@ package dev.coracle.server.internal.memstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.server.testing.Await;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.nio.file.Files;

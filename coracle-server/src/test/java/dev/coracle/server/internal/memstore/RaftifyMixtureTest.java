@@ -5,7 +5,7 @@ import static dev.coracle.server.internal.memstore.RaftifyMixture.Kind.RUST;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.coracle.server.testing.Await;
+import dev.coracle.testsupport.Await;
 import java.nio.file.Path;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
