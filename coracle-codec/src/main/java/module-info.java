@@ -1,4 +1,7 @@
-/** The bytes that other Raft implementations write: etcd's raftpb, raft-rs's eraftpb, raftify's service. */
+/**
+ * Codecs for the wire formats of other Raft implementations: etcd's raftpb, the eraftpb of raft-rs, and raftify's
+ * service.
+ */
 module dev.coracle.codec {
     requires transitive dev.coracle.raft;
     requires transitive com.google.protobuf;

@@ -1,4 +1,4 @@
-/** etcd's rafthttp, byte for byte, over Netty. */
+/** A byte-compatible implementation of etcd's rafthttp protocol, built on Netty. */
 module dev.coracle.transport.http {
     requires transitive dev.coracle.node;
     requires dev.coracle.codec;

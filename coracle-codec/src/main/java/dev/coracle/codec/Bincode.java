@@ -17,22 +17,24 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bincode 1.x, the encoding of what raftify puts into the contexts of entries and into its answers: numbers in fixed
- * width and little-endian, ports too; lengths as u64; an enum's variant as u32; an option as one byte; a struct as its
- * fields without names or count; a map ascending by key. Bytes after a value are ignored, as bincode does.
+ * Encodes and decodes Bincode 1.x, the Rust serialization format that raftify uses in entry contexts and responses.
+ *
+ * <p>Numbers, including ports, are fixed-width and little-endian. A length is a u64, an enum variant is a u32, and an
+ * option's tag is one byte. A struct is its fields without names or a count, and a map is sorted by key. As in Bincode,
+ * bytes after a value are ignored.
  */
 public final class Bincode {
     private static final int ADDRESS_LEAST_BYTES = Integer.BYTES + 4 + Short.BYTES;
 
     private Bincode() {}
 
-    /** A single u64: the context of an entry, by which a raftify node finds who waits for it. */
+    /** Encodes a single u64, which raftify uses as an entry's context to find the waiting caller. */
     public static byte[] encodeU64(long value) {
         return new Writer().u64(value).toByteArray();
     }
 
     /**
-     * Reads a single u64.
+     * Decodes a single u64.
      *
      * @throws CodecException if there are fewer than eight bytes
      */
@@ -41,9 +43,10 @@ public final class Bincode {
     }
 
     /**
-     * A list of addresses: the context of a configuration change, one for each of its changes.
+     * Encodes a list of socket addresses, which raftify uses as the context of a configuration change, with one address
+     * per change.
      *
-     * @throws IllegalArgumentException if one is a host name
+     * @throws IllegalArgumentException if an address is an unresolved host name
      */
     public static byte[] encodeAddresses(List<InetSocketAddress> addresses) {
         Writer out = new Writer().u64(addresses.size());
@@ -54,9 +57,9 @@ public final class Bincode {
     }
 
     /**
-     * Reads a list of addresses.
+     * Decodes a list of socket addresses.
      *
-     * @throws CodecException if the bytes are none
+     * @throws CodecException if the bytes are not a valid list
      */
     public static List<InetSocketAddress> decodeAddresses(byte[] bytes) throws CodecException {
         Reader in = new Reader(bytes);
@@ -68,34 +71,34 @@ public final class Bincode {
         return Collections.unmodifiableList(addresses);
     }
 
-    /** An unmodifiable copy whose keys ascend as unsigned numbers. */
+    /** Returns an unmodifiable copy of a map, sorted by unsigned key. */
     static <V> NavigableMap<Long, V> ascending(Map<Long, V> map) {
         NavigableMap<Long, V> copy = new TreeMap<>(Long::compareUnsigned);
         map.forEach(copy::put);
         return Collections.unmodifiableNavigableMap(copy);
     }
 
-    /** Writes values one after the other. */
+    /** Writes a sequence of values in Bincode format to a byte array. */
     public static final class Writer {
         private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
-        /** An empty one. */
+        /** Creates an empty writer. */
         public Writer() {}
 
-        /** A number of 8 bytes, also a length or a count. */
+        /** Writes an 8-byte integer, which is also the format of a length or count. */
         public Writer u64(long value) {
             return littleEndian(value, Long.BYTES);
         }
 
-        /** A number of 4 bytes, also the variant of an enum. */
+        /** Writes a 4-byte integer, which is also the format of an enum variant. */
         public Writer u32(int value) {
             return littleEndian(value, Integer.BYTES);
         }
 
         /**
-         * A number of 2 bytes.
+         * Writes a 2-byte unsigned integer.
          *
-         * @throws IllegalArgumentException if it needs more
+         * @throws IllegalArgumentException if the value is not between 0 and 65535
          */
         public Writer u16(int value) {
             if (value < 0 || value > 0xffff) {
@@ -104,34 +107,34 @@ public final class Bincode {
             return littleEndian(value, Short.BYTES);
         }
 
-        /** A truth value, also the mark before an option that tells whether there is a value. */
+        /** Writes a boolean, which is also the format of the tag that tells whether an option has a value. */
         public Writer bool(boolean value) {
             return littleEndian(value ? 1 : 0, 1);
         }
 
-        /** Bytes after their length. */
+        /** Writes a byte array, preceded by its length. */
         public Writer bytes(byte[] value) {
             u64(value.length);
             out.writeBytes(value);
             return this;
         }
 
-        /** A text after its length in bytes of UTF-8. */
+        /** Writes a string as UTF-8, preceded by its length in bytes. */
         public Writer string(String value) {
             return bytes(value.getBytes(StandardCharsets.UTF_8));
         }
 
-        /** A text that may be absent. */
+        /** Writes an optional string, where null means absent. */
         public Writer optionalString(@Nullable String value) {
             bool(value != null);
             return value == null ? this : string(value);
         }
 
         /**
-         * An address and its port. Of a version 6 address neither the flow nor the scope is written.
+         * Writes an IP address and port. The flow label and scope of an IPv6 address are omitted.
          *
-         * @throws IllegalArgumentException if the host is neither resolved nor an address in digits: names are not
-         *     looked up here
+         * @throws IllegalArgumentException if the host is neither resolved nor an IP literal; host names are not looked
+         *     up
          */
         public Writer address(InetSocketAddress value) {
             InetAddress address = SocketAddresses.host(value);
@@ -140,7 +143,7 @@ public final class Bincode {
             return u16(value.getPort());
         }
 
-        /** All that was written. */
+        /** Returns a copy of all bytes written so far. */
         public byte[] toByteArray() {
             return out.toByteArray();
         }
@@ -154,33 +157,33 @@ public final class Bincode {
     }
 
     /**
-     * Reads values one after the other from bytes that nobody vouches for. Every method throws {@link CodecException}
-     * with the name of the field if the bytes end early or break its rule.
+     * Reads a sequence of values in Bincode format from untrusted bytes. Every method throws a {@link CodecException}
+     * that names the given field if the input is truncated or invalid.
      */
     public static final class Reader {
         private final ByteBuffer in;
 
-        /** Reads {@code bytes} from the beginning. */
+        /** Creates a reader at the start of the given bytes. */
         public Reader(byte[] bytes) {
             this.in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         }
 
-        /** A number of 8 bytes. */
+        /** Reads an 8-byte integer. */
         public long u64(String field) throws CodecException {
             return need(Long.BYTES, field).getLong();
         }
 
-        /** A number of 4 bytes without sign. */
+        /** Reads a 4-byte unsigned integer. */
         public long u32(String field) throws CodecException {
             return Integer.toUnsignedLong(need(Integer.BYTES, field).getInt());
         }
 
-        /** A number of 2 bytes without sign. */
+        /** Reads a 2-byte unsigned integer. */
         public int u16(String field) throws CodecException {
             return Short.toUnsignedInt(need(Short.BYTES, field).getShort());
         }
 
-        /** A truth value, also the mark before an option that tells whether there is a value. */
+        /** Reads a boolean, or the tag that tells whether an option has a value. */
         public boolean bool(String field) throws CodecException {
             byte value = need(1, field).get();
             if (value != 0 && value != 1) {
@@ -189,7 +192,7 @@ public final class Bincode {
             return value == 1;
         }
 
-        /** The variant of an enum, which must be below {@code count}. */
+        /** Reads the index of an enum variant, which must be less than {@code count}. */
         public int variant(int count, String field) throws CodecException {
             long variant = u32(field);
             if (variant >= count) {
@@ -199,10 +202,10 @@ public final class Bincode {
         }
 
         /**
-         * The number of elements that follow.
+         * Reads the number of elements in a collection.
          *
-         * @param leastBytes how many bytes one element has at least; more elements than can follow are refused, before
-         *     a list is allocated for them
+         * @param leastBytes the minimum size of one element. A count that the remaining input cannot hold is rejected,
+         *     so that it is safe to allocate for the result
          */
         public int count(int leastBytes, String field) throws CodecException {
             long count = u64(field);
@@ -216,31 +219,32 @@ public final class Bincode {
             return (int) count;
         }
 
-        /** Bytes after their length, copied once. */
+        /** Reads a length-prefixed byte array, and returns a copy of it. */
         public byte[] bytes(String field) throws CodecException {
             byte[] bytes = new byte[count(1, field)];
             in.get(bytes);
             return bytes;
         }
 
-        /** A text after its length, which must be UTF-8. */
+        /** Reads a length-prefixed string, which must be valid UTF-8. */
         public String string(String field) throws CodecException {
             return ProtobufReader.utf8(bytes(field), field, in.position());
         }
 
-        /** A text that may be absent. */
+        /** Reads an optional string, and returns null if it is absent. */
         public @Nullable String optionalString(String field) throws CodecException {
             return bool(field) ? string(field) : null;
         }
 
-        /** An address and its port. */
+        /** Reads an IP address and port. */
         public InetSocketAddress address(String field) throws CodecException {
             boolean version6 = variant(2, field) == 1;
             byte[] octets = new byte[version6 ? 16 : 4];
             need(octets.length, field).get(octets);
             int port = u16(field);
             try {
-                // The general factory would turn a version 6 address that stands for a version 4 one into the latter.
+                // Use Inet6Address directly, because InetAddress.getByAddress would convert an IPv4-mapped address to
+                // IPv4.
                 InetAddress address =
                         version6 ? Inet6Address.getByAddress(null, octets, -1) : InetAddress.getByAddress(octets);
                 return new InetSocketAddress(address, port);

@@ -7,41 +7,46 @@ import java.nio.ByteBuffer;
 import java.util.Objects;
 
 /**
- * The protobuf encoding of one type. A codec has no state; what it decodes shares nothing with the bytes it came from.
+ * Encodes and decodes one type as a protobuf message. Codecs are stateless, and a decoded value shares no memory with
+ * its input.
  *
- * <p>Absent fields are zero, unknown ones are skipped, and of a field that occurs twice the last one counts.
+ * <p>When decoding, absent fields are zero, unknown fields are skipped, and the last occurrence of a duplicated field
+ * wins.
  *
- * @param <T> the type, immutable
+ * @param <T> the immutable type of the values
  */
 public abstract class Codec<T> {
     private final Presence presence;
 
-    /** A codec that writes fields by the given rule. */
+    /** Creates a codec with the given rule for writing fields that have default values. */
     protected Codec(Presence presence) {
         this.presence = presence;
     }
 
-    /** States the fields in ascending order of their numbers. Called once to count and once to write. */
+    /**
+     * Writes a value's fields in ascending order of field number. This is called twice: once to measure the size, and
+     * once to write.
+     */
     protected abstract void write(T value, ProtobufWriter out) throws IOException;
 
-    /** Reads fields until {@link ProtobufReader#next()} is 0. */
+    /** Reads a value's fields until {@link ProtobufReader#next()} returns 0, and returns the value. */
     protected abstract T read(ProtobufReader in) throws CodecException;
 
     /**
-     * The number of bytes of a value.
+     * Returns the encoded size of a value in bytes.
      *
-     * @throws IllegalArgumentException if the dialect cannot say it
-     * @throws ArithmeticException if it is more than an array can hold
+     * @throws IllegalArgumentException if the value cannot be represented in this format
+     * @throws ArithmeticException if the size exceeds the maximum length of an array
      */
     public final int sizeOf(T value) {
         return measure(value).size();
     }
 
     /**
-     * Counts the bytes of a value that is to be written.
+     * Computes the encoded size of a value, and returns an object that can write the value without measuring it again.
      *
-     * @throws IllegalArgumentException if the dialect cannot say it
-     * @throws ArithmeticException if they are more than an array can hold
+     * @throws IllegalArgumentException if the value cannot be represented in this format
+     * @throws ArithmeticException if the size exceeds the maximum length of an array
      */
     public final Measured<T> measure(T value) {
         Measured.Lengths lengths = new Measured.Lengths();
@@ -55,26 +60,28 @@ public abstract class Codec<T> {
     }
 
     /**
-     * Writes a value, without a length before it.
+     * Writes a value to a stream, without a length prefix.
      *
-     * @throws IllegalArgumentException if the dialect cannot say it
-     * @throws IOException what the stream throws
+     * @throws IllegalArgumentException if the value cannot be represented in this format
+     * @throws IOException if writing to the stream fails
      */
     public final void writeTo(T value, CodedOutputStream out) throws IOException {
         measure(value).writeTo(out);
     }
 
-    /** Writes a value within which messages have the given lengths. */
+    /** Writes a value, given the measured lengths of its nested messages. */
     final void write(T value, CodedOutputStream out, Measured.Lengths lengths) throws IOException {
         write(value, new ProtobufWriter(presence, out, lengths));
     }
 
-    /** The number of bytes of a value that has no messages within it, if that is known without counting; else -1. */
+    /**
+     * Returns the encoded size of a value without nested messages if it is known without measuring, and otherwise -1.
+     */
     int knownSize(T value) {
         return -1;
     }
 
-    /** Writes, or counts, a value within another one, whose fields may follow another rule. */
+    /** Writes or measures a value that is nested in another message, which may use a different presence rule. */
     final void writeWithin(T value, ProtobufWriter outer) throws IOException {
         if (outer.follows(presence)) {
             write(value, outer);
@@ -86,9 +93,9 @@ public abstract class Codec<T> {
     }
 
     /**
-     * The bytes of a value.
+     * Encodes a value to a new byte array.
      *
-     * @throws IllegalArgumentException if the dialect cannot say it
+     * @throws IllegalArgumentException if the value cannot be represented in this format
      */
     public final byte[] encode(T value) {
         Measured<T> measured = measure(value);
@@ -98,9 +105,9 @@ public abstract class Codec<T> {
     }
 
     /**
-     * Writes a value into {@code target} and returns the number of bytes, {@link #sizeOf}.
+     * Encodes a value into an array at the given offset, and returns the number of bytes written.
      *
-     * @throws IndexOutOfBoundsException if they do not fit; nothing is written then
+     * @throws IndexOutOfBoundsException if the value does not fit, in which case nothing is written
      */
     public final int write(T value, byte[] target, int offset) {
         Measured<T> measured = measure(value);
@@ -111,9 +118,9 @@ public abstract class Codec<T> {
     }
 
     /**
-     * Writes a value at the position of {@code target} and moves the position behind it.
+     * Encodes a value into a buffer at its position, and advances the position.
      *
-     * @throws IndexOutOfBoundsException if it does not fit; nothing is written then
+     * @throws IndexOutOfBoundsException if the value does not fit, in which case nothing is written
      */
     public final void write(T value, ByteBuffer target) {
         Measured<T> measured = measure(value);
@@ -122,18 +129,18 @@ public abstract class Codec<T> {
     }
 
     /**
-     * Reads a value from all of {@code bytes}.
+     * Decodes a value from a whole byte array.
      *
-     * @throws CodecException if they are none
+     * @throws CodecException if the bytes are not a valid encoding
      */
     public final T decode(byte[] bytes) throws CodecException {
         return read(ProtobufReader.of(bytes, 0, bytes.length));
     }
 
     /**
-     * Reads a value from a range of {@code bytes}.
+     * Decodes a value from a range of a byte array.
      *
-     * @throws CodecException if they are none
+     * @throws CodecException if the bytes are not a valid encoding
      */
     public final T decode(byte[] bytes, int offset, int length) throws CodecException {
         Objects.checkFromIndexSize(offset, length, bytes.length);
@@ -141,19 +148,19 @@ public abstract class Codec<T> {
     }
 
     /**
-     * Reads a value from the remaining bytes of {@code source}, whose position stays.
+     * Decodes a value from a buffer's remaining bytes, without changing its position.
      *
-     * @throws CodecException if they are none
+     * @throws CodecException if the bytes are not a valid encoding
      */
     public final T decode(ByteBuffer source) throws CodecException {
         return read(ProtobufReader.of(source));
     }
 
     /**
-     * Reads a value from the remaining bytes of {@code source}, whose position stays, unless there are too many.
+     * Decodes a value of limited size from a buffer's remaining bytes, without changing its position.
      *
-     * @param limitBytes the most bytes that are read; a longer source is refused before anything is allocated
-     * @throws CodecException if there are more, or if they are none
+     * @param limitBytes the maximum input size; larger input is rejected before anything is allocated
+     * @throws CodecException if the input is too large, or is not a valid encoding
      */
     public final T decode(ByteBuffer source, int limitBytes) throws CodecException {
         if (source.remaining() > limitBytes) {

@@ -1,25 +1,25 @@
 package dev.coracle.codec;
 
-/** Bytes are not what they should be. The text names the field, the value and the rule that it breaks. */
+/** Thrown if bytes cannot be decoded. The message names the field, its value and the violated constraint. */
 public final class CodecException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** How many bytes of the input were read when it was found. */
+    /** The input offset at which the error was detected. */
     private final int offset;
 
     /**
-     * A complaint about what stands at {@code offset}.
+     * Creates an exception for invalid input at the given offset.
      *
-     * @param field the field, by the name that its schema gives it
-     * @param offset how many bytes of the input were read when it was found
-     * @param complaint the value and the rule that it breaks
+     * @param field the field's name in its schema
+     * @param offset the number of input bytes that had been read when the error was detected
+     * @param complaint a description of the value and the violated constraint
      */
     public CodecException(String field, int offset, String complaint) {
         super(field + " at byte " + offset + ": " + complaint);
         this.offset = offset;
     }
 
-    /** How many bytes of the input were read when it was found. */
+    /** Returns the number of input bytes that had been read when the error was detected. */
     public int offset() {
         return offset;
     }

@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Configuration changes, of which both dialects have the same messages and fields. They differ in which fields are
- * written and in the numbers of the change types.
+ * The encoding of configuration changes for both etcd and raft-rs. They use the same messages and fields, but differ in
+ * which fields are written and in the numbers of the change types.
  */
 final class ConfChangeFormat implements ConfChangeCodec {
     private static final ConfChangeTransition[] TRANSITIONS = ConfChangeTransition.values();
@@ -24,7 +24,7 @@ final class ConfChangeFormat implements ConfChangeCodec {
     private final Codec<ConfChangeSingle> singles;
     private final Codec<ConfChangeV2> changesV2;
 
-    /** A dialect in which a type's number is its position among {@code types}. */
+    /** Creates a format in which each change type's wire number is its position in {@code types}. */
     ConfChangeFormat(String dialect, Presence presence, ConfChangeType... types) {
         this.dialect = dialect;
         this.types = types;

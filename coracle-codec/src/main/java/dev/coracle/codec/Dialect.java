@@ -1,12 +1,15 @@
 package dev.coracle.codec;
 
-/** Whose bytes a cluster speaks, from its creation and for good. */
+/**
+ * The wire protocol of a cluster, which determines the Raft implementations that it can interoperate with. It is chosen
+ * when the cluster is created, and cannot be changed.
+ */
 public enum Dialect {
-    /** Our own: etcd's bytes, with entries in an envelope of the framework. */
+    /** Coracle's native protocol: etcd's message format, with commands wrapped in Coracle's own envelope. */
     NATIVE(EtcdCodec.INSTANCE),
-    /** etcd's raftpb. */
+    /** The protocol of etcd's raft library, whose messages are defined in {@code raftpb}. */
     ETCD(EtcdCodec.INSTANCE),
-    /** raft-rs's eraftpb. */
+    /** The protocol of the Rust library raft-rs, whose messages are defined in {@code eraftpb}. */
     RAFT_RS(RaftRsCodec.INSTANCE);
 
     @SuppressWarnings("ImmutableEnumChecker") // The codecs have no state.
@@ -16,7 +19,7 @@ public enum Dialect {
         this.codec = codec;
     }
 
-    /** The codec of what the core sends and stores. */
+    /** Returns the codecs for the Raft messages and log entries of this protocol. */
     public MessageCodec codec() {
         return codec;
     }

@@ -3,19 +3,19 @@ package dev.coracle.codec;
 import dev.coracle.raft.MessageType;
 
 /**
- * etcd's raftpb as etcd 3.6 writes it, which every version reads: all numbers, also zeros; repeated numbers one by one;
- * a snapshot only in {@link MessageType#INSTALL_SNAPSHOT}, and there always with its metadata. What newer and older
- * versions write is read as well.
+ * The codecs for etcd's {@code raftpb} format. They write what etcd 3.6 writes, which every etcd version can read: all
+ * numeric fields even if they are zero, unpacked repeated fields, and a snapshot with metadata only in
+ * {@link MessageType#INSTALL_SNAPSHOT}. They also read the output of older and newer versions.
  *
- * <p>What etcd does not know is written only if it is not zero, in fields that etcd skips: an entry's context, the
- * commit term and priority of vote messages. The index of a requested snapshot takes the field of the vote, which etcd
- * looks at only in messages to its own storage thread. With raft-rs's additions switched off no such byte is written.
+ * <p>The raft-rs extensions (an entry's context, and the commit term and priority in vote messages) are written only if
+ * they are non-zero, in fields that etcd skips. The index of a requested snapshot reuses the vote field, which etcd
+ * reads only in messages to its storage thread. With the extensions disabled, the output has no extra bytes.
  *
- * <p>Messages to the own storage thread are read, because etcd's schema has them, and must be dropped by whoever
- * receives them from another node ({@link MessageType#isLocal}).
+ * <p>Local messages to the storage thread can be decoded, because they are part of etcd's schema. A receiver must drop
+ * them if they come from another node; see {@link MessageType#isLocal}.
  */
 public final class EtcdCodec extends RaftFormat {
-    /** The only one; it has no state. */
+    /** The stateless singleton instance of this codec. */
     public static final EtcdCodec INSTANCE = new EtcdCodec();
 
     private EtcdCodec() {

@@ -7,11 +7,12 @@ import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfChangeV2;
 
 /**
- * etcd's configuration changes: every number is written, also zeros, and the context if there is one. A learner is
- * added by type 3. Leaving a joint configuration is {@code 08 00}; no bytes at all read as the same.
+ * The codec for configuration changes in etcd's format. It writes all numeric fields even if they are zero, and the
+ * context if there is one. Type 3 adds a learner. Leaving a joint configuration is encoded as {@code 08 00}, and empty
+ * input decodes to the same change.
  */
 public final class EtcdConfChangeCodec implements ConfChangeCodec {
-    /** The only one; it has no state. */
+    /** The stateless singleton instance of this codec. */
     public static final EtcdConfChangeCodec INSTANCE = new EtcdConfChangeCodec();
 
     private final ConfChangeFormat format = new ConfChangeFormat(
@@ -24,7 +25,7 @@ public final class EtcdConfChangeCodec implements ConfChangeCodec {
 
     private EtcdConfChangeCodec() {}
 
-    /** The codec of a single change, which other messages carry too. */
+    /** Returns the codec for a single membership change, for messages that embed one. */
     public Codec<ConfChangeSingle> singles() {
         return format.singles();
     }

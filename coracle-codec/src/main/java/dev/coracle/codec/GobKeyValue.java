@@ -12,11 +12,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What etcd's raftexample writes into its log: a key and its value, both any bytes, in Go's gob encoding. Each entry
- * describes its own type: a struct {@code kv} of two strings, {@code Key} and {@code Val}.
+ * A log entry of etcd's raftexample: a binary key and value in Go's gob encoding. Each entry includes its own type
+ * definition, a struct {@code kv} with the string fields {@code Key} and {@code Val}.
  */
 public record GobKeyValue(Bytes key, Bytes value) {
-    /** The description of the type, as Go 1.19 writes it. */
+    /** The gob type definition of the struct, as Go 1.19 writes it. */
     private static final byte[] TYPE =
             HexFormat.of().parseHex("20ff8103010102" + "6b7601ff8200010201034b657901" + "0c00010356616c010c000000");
 
@@ -24,10 +24,10 @@ public record GobKeyValue(Bytes key, Bytes value) {
     private static final int STRING_ID = 6;
     private static final int MOST_FIELDS = 1_000;
 
-    /** What was read, and where it ended: Go ignores what follows. */
+    /** A decoded key-value pair, and the offset at which its encoding ended. Go ignores any bytes after that offset. */
     public record Decoded(GobKeyValue keyValue, int end) {}
 
-    /** The bytes of an entry. */
+    /** Encodes this pair as the data of a raftexample log entry. */
     public byte[] encode() {
         Writer body = new Writer();
         body.integer(TYPE_ID);
@@ -47,9 +47,9 @@ public record GobKeyValue(Bytes key, Bytes value) {
     }
 
     /**
-     * Reads an entry, whatever number its type has and in whatever order its fields come.
+     * Decodes the data of a raftexample log entry, accepting any type ID and field order.
      *
-     * @throws CodecException if it is none
+     * @throws CodecException if the bytes are not a valid entry
      */
     public static Decoded decode(byte[] bytes) throws CodecException {
         Reader in = new Reader(bytes);
@@ -138,7 +138,7 @@ public record GobKeyValue(Bytes key, Bytes value) {
             return (value & 1) != 0 ? ~(value >>> 1) : value >>> 1;
         }
 
-        /** Reads a length and returns where what it measures ends. */
+        /** Reads a length prefix, and returns the offset at which the prefixed data ends. */
         int length(String field) throws CodecException {
             long length = unsigned(field);
             if (length < 0 || length > bytes.length - position) {
@@ -161,7 +161,7 @@ public record GobKeyValue(Bytes key, Bytes value) {
             return new String(string(field).array(), StandardCharsets.UTF_8);
         }
 
-        /** The number of a struct's next field, or -1 at its end. */
+        /** Returns the number of a struct's next field, or -1 at the end of the struct. */
         private int nextField(int last, String field) throws CodecException {
             long delta = unsigned(field);
             if (delta == 0) {
@@ -173,7 +173,7 @@ public record GobKeyValue(Bytes key, Bytes value) {
             return last + (int) delta;
         }
 
-        /** Reads the description of a type; of one that is no struct nothing is noted. */
+        /** Reads a type definition, and records it if it describes a struct. */
         void defineType(long id, Map<Long, List<Field>> types) throws CodecException {
             int kind = nextField(-1, "wireType");
             if (kind != 2) {
@@ -202,7 +202,7 @@ public record GobKeyValue(Bytes key, Bytes value) {
             return fields;
         }
 
-        /** A name and an id, as types and fields have them. */
+        /** Reads the name and type ID of a field or type definition. */
         private Field field() throws CodecException {
             String name = "";
             long type = 0;

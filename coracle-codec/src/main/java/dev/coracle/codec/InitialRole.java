@@ -1,11 +1,11 @@
 package dev.coracle.codec;
 
-/** What a member of a raftify cluster starts as. Ordinals are the numbers on the wire. */
+/** The role with which a member of a raftify cluster starts. The ordinals are the numbers on the wire. */
 public enum InitialRole {
-    /** A voter that leads from the beginning; at most one. */
+    /** A voter that is the leader from the start. At most one member has this role. */
     LEADER,
-    /** A voter. */
+    /** A member that starts as a voting follower. */
     VOTER,
-    /** A learner. */
+    /** A member that starts as a non-voting learner. */
     LEARNER
 }

@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * A value with the number of its bytes, for which it was gone through once. It may be written as often as wanted, by several
- * threads as well.
+ * A value together with its precomputed encoded size. It can be written any number of times, from any thread, without
+ * being measured again.
  *
  * @param <T> the type of the value
  */
@@ -23,28 +23,28 @@ public final class Measured<T> {
         this.size = size;
     }
 
-    /** The exact number of bytes. */
+    /** Returns the exact encoded size of the value in bytes. */
     public int size() {
         return size;
     }
 
     /**
-     * Writes the value, without a length before it.
+     * Writes the value to a stream, without a length prefix.
      *
-     * @throws IOException what the stream throws
+     * @throws IOException if writing to the stream fails
      */
     public void writeTo(CodedOutputStream out) throws IOException {
         codec.write(value, out, lengths);
     }
 
-    /** How long the messages within a value are, in the order in which they begin: each length stands before its message. */
+    /** The lengths of a value's nested messages, in the order in which they are written. */
     static final class Lengths {
         private static final int FEW = 8;
 
         private int[] values = {};
         private int count;
 
-        /** Makes room for the length of a message that begins, and returns its place. */
+        /** Reserves a slot for the length of the next nested message, and returns its index. */
         int begin() {
             if (count == values.length) {
                 values = Arrays.copyOf(values, Math.max(FEW, 2 * count));

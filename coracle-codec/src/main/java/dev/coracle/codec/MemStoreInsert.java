@@ -1,21 +1,21 @@
 package dev.coracle.codec;
 
 /**
- * The entry of raftify's memstore example: puts a value under a key.
+ * The log entry of raftify's memstore example, which sets a key to a value.
  *
  * @param key the key, an unsigned number
  * @param value the value
  */
 public record MemStoreInsert(long key, String value) {
-    /** The bytes, which are the data of the entry. */
+    /** Encodes this command as the data of a log entry. */
     public byte[] encode() {
         return new Bincode.Writer().u32(0).u64(key).string(value).toByteArray();
     }
 
     /**
-     * Reads the data of an entry.
+     * Decodes a command from the data of a log entry.
      *
-     * @throws CodecException if it is none
+     * @throws CodecException if the bytes are not a valid command
      */
     public static MemStoreInsert decode(byte[] bytes) throws CodecException {
         Bincode.Reader in = new Bincode.Reader(bytes);

@@ -4,20 +4,20 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The snapshot of raftify's memstore example: the whole map.
+ * The snapshot of raftify's memstore example, which contains its whole map.
  *
- * @param values the values by key, ascending as unsigned numbers; unmodifiable
+ * @param values an unmodifiable map of the values, sorted by unsigned key
  */
 public record MemStoreSnapshot(NavigableMap<Long, String> values) {
-    /** A key and the length of its value. */
+    /** The minimum size of a map entry: its key and the length of its value. */
     private static final int VALUE_LEAST_BYTES = 2 * Long.BYTES;
 
-    /** Copies the map. */
+    /** Creates a snapshot with an unmodifiable, sorted copy of the map. */
     public MemStoreSnapshot {
         values = Bincode.ascending(values);
     }
 
-    /** The bytes, which are the data of the snapshot. */
+    /** Encodes this map as the data of a snapshot. */
     public byte[] encode() {
         Bincode.Writer out = new Bincode.Writer().u64(values.size());
         values.forEach((key, value) -> out.u64(key).string(value));
@@ -25,9 +25,9 @@ public record MemStoreSnapshot(NavigableMap<Long, String> values) {
     }
 
     /**
-     * Reads the data of a snapshot, in whatever order the keys come.
+     * Decodes the data of a snapshot, whose keys may be in any order.
      *
-     * @throws CodecException if it is none
+     * @throws CodecException if the bytes are not a valid snapshot
      */
     public static MemStoreSnapshot decode(byte[] bytes) throws CodecException {
         Bincode.Reader in = new Bincode.Reader(bytes);

@@ -9,33 +9,33 @@ import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
 
 /**
- * One dialect's bytes for everything that the core sends or stores.
+ * The codecs of one wire protocol for everything that the Raft core sends or stores.
  *
- * <p>Terms and indexes of 2^63 and more are refused; ids may be any 64-bit number. Fields that a type of message does
- * not carry are ignored.
+ * <p>Terms and indexes of 2^63 or more are rejected, whereas IDs may be any 64-bit number. Fields that a message's type
+ * does not use are ignored.
  */
 public interface MessageCodec {
     /**
-     * Messages between nodes. Those to and from the own storage and apply threads have no bytes and are refused with an
-     * {@link IllegalArgumentException}, as are types that the dialect does not know.
+     * Returns the codec for messages between nodes. It throws {@link IllegalArgumentException} for local messages to
+     * and from the storage and apply threads, and for message types that the protocol does not support.
      */
     Codec<Message> messages();
 
-    /** Entries of the log. */
+    /** Returns the codec for log entries. */
     Codec<Entry> entries();
 
-    /** What a server must not forget. */
+    /** Returns the codec for the hard state, which is a node's persistent term, vote and commit index. */
     Codec<HardState> hardStates();
 
-    /** Configurations. */
+    /** Returns the codec for cluster configurations, which list the voters and learners. */
     Codec<ConfState> confStates();
 
-    /** What snapshots cover. */
+    /** Returns the codec for a snapshot's metadata: its index, term and configuration. */
     Codec<SnapshotMetadata> snapshotMetadata();
 
-    /** Snapshots with their data. */
+    /** Returns the codec for complete snapshots, including their data. */
     Codec<Snapshot> snapshots();
 
-    /** Configuration changes, the data of their entries. */
+    /** Returns the codec for configuration changes, which are stored as the data of log entries. */
     ConfChangeCodec confChanges();
 }

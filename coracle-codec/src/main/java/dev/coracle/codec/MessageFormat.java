@@ -15,9 +15,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages. On the wire there is one message for all types, of which each uses some fields. Its fields 13 and 14 mean
- * something else in each dialect: vote and responses of a message to the storage thread to etcd, the index of a
- * requested snapshot and an older, unsigned priority to raft-rs.
+ * The codec for Raft messages. All message types share one protobuf message, and each uses a subset of its fields.
+ * Fields 13 and 14 differ by protocol. In etcd, they are the vote and responses of a message to the storage thread. In
+ * raft-rs, they are the index of a requested snapshot and the legacy unsigned priority.
  */
 final class MessageFormat extends Codec<Message> {
     /** The context that lets a vote request overrule a leader's lease. */
@@ -193,7 +193,7 @@ final class MessageFormat extends Codec<Message> {
         return in.message(responseCodec, "Message.responses");
     }
 
-    /** Adds to a list that starts as the empty constant, since most messages have no list. */
+    /** Adds an element to a list that is allocated lazily, because most messages have no list. */
     private static <T> List<T> with(List<T> list, T element) {
         List<T> grown = list.isEmpty() ? new ArrayList<>() : list;
         grown.add(element);

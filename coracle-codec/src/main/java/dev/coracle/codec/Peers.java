@@ -7,44 +7,44 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a raftify cluster, as its answers carry them in bincode.
+ * The members of a raftify cluster, as encoded with Bincode in raftify's responses.
  *
- * @param peers the members by node id, ascending; unmodifiable
- * @param tls how the sender reaches others by TLS, if it does
+ * @param peers an unmodifiable map of the members, sorted by node ID
+ * @param tls the sender's TLS settings for connecting to others, or null
  */
 public record Peers(
         NavigableMap<Long, Peer> peers, @Nullable TlsConfig tls) {
     private static final InitialRole[] ROLES = InitialRole.values();
 
-    /** Key, shortest address, role, absent TLS. */
+    /** The minimum size of an encoded member: its ID, an IPv4 address, its role, and an absent TLS configuration. */
     private static final int PEER_LEAST_BYTES = Long.BYTES + 10 + Integer.BYTES + 1;
 
     /**
-     * One member.
+     * One member of a raftify cluster.
      *
-     * @param address where it listens, in digits
-     * @param initialRole what it started as
-     * @param tls how it is reached by TLS, if it is
+     * @param address the member's IP address and port
+     * @param initialRole the role with which the member started
+     * @param tls the TLS settings for connecting to the member, or null
      */
     public record Peer(
             InetSocketAddress address,
             InitialRole initialRole,
             @Nullable TlsConfig tls) {}
 
-    /** Copies the map. */
+    /** Creates a member list with an unmodifiable, sorted copy of the map. */
     public Peers {
         peers = Bincode.ascending(peers);
     }
 
-    /** Members that are reached without TLS. */
+    /** Returns a member list for a sender that does not use TLS. */
     public static Peers of(Map<Long, Peer> peers) {
         return new Peers(Bincode.ascending(peers), null);
     }
 
     /**
-     * The bytes, ascending by node id.
+     * Encodes the members with Bincode, sorted by node ID.
      *
-     * @throws IllegalArgumentException if an address is a host name
+     * @throws IllegalArgumentException if an address is an unresolved host name
      */
     public byte[] encode() {
         Bincode.Writer out = new Bincode.Writer().u64(peers.size());
@@ -57,9 +57,9 @@ public record Peers(
     }
 
     /**
-     * Reads members in whatever order they come.
+     * Decodes a member list, whose members may be in any order.
      *
-     * @throws CodecException if the bytes are none
+     * @throws CodecException if the bytes are not a valid member list
      */
     public static Peers decode(byte[] bytes) throws CodecException {
         Bincode.Reader in = new Bincode.Reader(bytes);

@@ -1,12 +1,12 @@
 package dev.coracle.codec;
 
-/** Which fields of a protobuf message are written. Readers take both. */
+/** Determines whether protobuf fields with default values are written. Readers accept both forms. */
 public enum Presence {
     /**
-     * Scalars always, also zeros; bytes unless absent; repeated numbers one by one. What etcd up to 3.6 writes, and
-     * every later one reads.
+     * Writes scalars even if they are zero, bytes unless they are absent, and repeated numbers unpacked. etcd up to 3.6
+     * writes this form, and later versions read it.
      */
     EXPLICIT,
-    /** Scalars unless zero, bytes unless empty, repeated numbers packed. The rule of proto3. */
+    /** Omits zero scalars and empty bytes, and packs repeated numbers, as proto3 does. */
     IMPLICIT
 }

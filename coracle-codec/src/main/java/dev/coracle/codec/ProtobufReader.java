@@ -11,13 +11,15 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads protobuf fields from bytes that nobody vouches for. A {@link Codec} calls {@link #next()} until it is 0 and
- * reads or skips each field; a field it asks for must have the wire type it asks for. Groups are refused: none of the
- * schemas ever had one. Lengths are compared with the bytes that are left before anything is allocated. Every method
- * throws {@link CodecException} with the name of the field if the bytes end early or break its rule.
+ * Reads protobuf fields from untrusted bytes. A {@link Codec} calls {@link #next()} until it returns 0, and reads or
+ * skips each field.
+ *
+ * <p>Every method throws a {@link CodecException} that names the field if the input is truncated, invalid, or of the
+ * wrong wire type. Lengths are checked against the remaining input before allocating. Protobuf groups are rejected,
+ * because none of the schemas uses them.
  */
 public final class ProtobufReader {
-    /** By how much the tenth byte of a number is shifted, of which only one bit is left. */
+    /** The shift for the tenth byte of a varint, which contributes only one bit. */
     private static final int LAST_SHIFT = 63;
 
     private static final long HIGHEST_FIELD_NUMBER = (1 << 29) - 1;
@@ -26,7 +28,7 @@ public final class ProtobufReader {
 
     private final byte[] array;
 
-    /** Where the outermost message begins in the array. */
+    /** The array offset at which the outermost message starts. */
     private final int start;
 
     /** Whether the array may be shown to the caller of {@link #view}. */
@@ -35,7 +37,7 @@ public final class ProtobufReader {
     // Invariant: start <= position <= limit <= array.length.
     private int position;
 
-    /** Where the innermost message ends. */
+    /** The array offset at which the innermost message ends. */
     private int limit;
 
     private int wireType;
@@ -55,7 +57,7 @@ public final class ProtobufReader {
         return new ProtobufReader(bytes, offset, length, true);
     }
 
-    /** Reads the remaining bytes of a buffer, whose position stays. */
+    /** Creates a reader for a buffer's remaining bytes, without changing its position. */
     static ProtobufReader of(ByteBuffer source) {
         if (source.hasArray()) {
             return new ProtobufReader(
@@ -66,7 +68,7 @@ public final class ProtobufReader {
         return of(copy, 0, copy.length);
     }
 
-    /** The number of the next field, or 0 at the end of the message. */
+    /** Advances to the next field and returns its number, or 0 at the end of the message. */
     public int next() throws CodecException {
         if (position == limit) {
             return 0;
@@ -80,7 +82,7 @@ public final class ProtobufReader {
         return (int) number;
     }
 
-    /** Skips the field at hand, as readers do with one that they do not know. */
+    /** Skips the current field, typically because it is unknown. */
     public void skip() throws CodecException {
         switch (wireType) {
             case WireFormat.WIRETYPE_VARINT -> varint("unknown field");
@@ -91,37 +93,37 @@ public final class ProtobufReader {
         }
     }
 
-    /** A number of 64 bits without sign, such as an id. */
+    /** Reads the current field as an unsigned 64-bit integer, such as an ID. */
     public long uint64(String field) throws CodecException {
         expect(WireFormat.WIRETYPE_VARINT, field);
         return varint(field);
     }
 
-    /** A number with sign (protobuf's int64). */
+    /** Reads the current field as a signed 64-bit integer (protobuf's int64). */
     public long int64(String field) throws CodecException {
         return uint64(field);
     }
 
-    /** A number that must be below 2^63, such as a term or an index. */
+    /** Reads the current field as an integer below 2^63, such as a term or an index. */
     public long counter(String field) throws CodecException {
         long value = uint64(field);
         requireCounter(value, field);
         return value;
     }
 
-    /** Refuses what {@link #counter} would refuse, where only a later field tells what a number is. */
+    /** Applies the range check of {@link #counter} to a value whose meaning was only determined by a later field. */
     void requireCounter(long value, String field) throws CodecException {
         if (value < 0) {
             throw malformed(field, Long.toUnsignedString(value) + " is not below 2^63");
         }
     }
 
-    /** A truth value: every number but 0 is true. */
+    /** Reads the current field as a boolean. Any non-zero value is true. */
     public boolean bool(String field) throws CodecException {
         return uint64(field) != 0;
     }
 
-    /** The constant whose position in {@code constants} is the number on the wire. */
+    /** Reads the current field as an enum, whose wire number is its position in {@code constants}. */
     public <E> E constant(E[] constants, String field) throws CodecException {
         long value = uint64(field);
         if (value < 0 || value >= constants.length) {
@@ -130,13 +132,16 @@ public final class ProtobufReader {
         return constants[(int) value];
     }
 
-    /** Bytes, copied once. */
+    /** Reads the current field as a byte array, which is a copy of the input. */
     public byte[] bytes(String field) throws CodecException {
         int from = pass(field);
         return from == position ? NO_BYTES : Arrays.copyOfRange(array, from, position);
     }
 
-    /** Bytes that nobody will change, and that are often the same as the last time. They then share one array. */
+    /**
+     * Reads the current field as a byte array that must not be modified. If it equals the previous result, the same
+     * array is returned.
+     */
     byte[] sharedBytes(String field) throws CodecException {
         int from = pass(field);
         if (!Arrays.equals(array, from, position, shared, 0, shared.length)) {
@@ -154,17 +159,19 @@ public final class ProtobufReader {
         return ByteBuffer.wrap(array).slice(from, position - from);
     }
 
-    /** Bytes that are immutable. */
+    /** Reads the current field as an immutable {@code ByteString}. */
     public ByteString byteString(String field) throws CodecException {
         return UnsafeByteOperations.unsafeWrap(bytes(field));
     }
 
-    /** A text, which must be UTF-8. */
+    /** Reads the current field as a string, which must be valid UTF-8. */
     public String string(String field) throws CodecException {
         return utf8(bytes(field), field, position - start);
     }
 
-    /** One or, packed, several of repeated numbers, which are added to {@code values}. */
+    /**
+     * Reads one element, or a packed list of elements, of a repeated integer field, and adds them to {@code values}.
+     */
     public void uint64s(List<Long> values, String field) throws CodecException {
         if (wireType != WireFormat.WIRETYPE_LENGTH_DELIMITED) {
             values.add(uint64(field));
@@ -177,7 +184,7 @@ public final class ProtobufReader {
         limit = outer;
     }
 
-    /** A message within this one. */
+    /** Reads the current field as a nested message, using the given codec. */
     public <T> T message(Codec<T> codec, String field) throws CodecException {
         expect(WireFormat.WIRETYPE_LENGTH_DELIMITED, field);
         int outer = enter(field);
@@ -187,7 +194,7 @@ public final class ProtobufReader {
         return value;
     }
 
-    /** The exception for what was just read, to be thrown by the caller. */
+    /** Returns an exception for the caller to throw, which reports the field that was just read as invalid. */
     public CodecException malformed(String field, String complaint) {
         return new CodecException(field, position - start, complaint);
     }
@@ -209,7 +216,7 @@ public final class ProtobufReader {
         }
     }
 
-    /** Moves behind a field of bytes, and returns where they begin. */
+    /** Skips a length-delimited field, and returns the offset of its content. */
     private int pass(String field) throws CodecException {
         expect(WireFormat.WIRETYPE_LENGTH_DELIMITED, field);
         int length = length(field);
@@ -217,7 +224,7 @@ public final class ProtobufReader {
         return position - length;
     }
 
-    /** Limits reading to the field at hand, and returns the limit from before. */
+    /** Restricts reading to the current field's content, and returns the previous limit. */
     private int enter(String field) throws CodecException {
         int length = length(field);
         int outer = limit;
@@ -235,7 +242,10 @@ public final class ProtobufReader {
         return (int) length;
     }
 
-    /** Not {@code CodedInputStream}'s, whose fast path takes ten bytes that say that an eleventh follows. */
+    /**
+     * Reads a varint. {@code CodedInputStream} is not used, because its fast path accepts a tenth byte with a
+     * continuation bit.
+     */
     private long varint(String field) throws CodecException {
         return position < limit && array[position] >= 0 ? array[position++] : longVarint(field);
     }

@@ -9,8 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the fields of one protobuf message, or only counts their bytes: a {@link Codec} states its fields once, and
- * size and bytes cannot disagree. Fields must come in ascending order of their numbers, as every generator writes them.
+ * Writes the fields of one protobuf message, or only measures their size. A {@link Codec} uses the same code for both,
+ * so that size and output always agree. Fields must be written in ascending order of field number, as generated code
+ * does.
  */
 public final class ProtobufWriter {
     private final Presence presence;
@@ -18,22 +19,25 @@ public final class ProtobufWriter {
     private final Measured.Lengths lengths;
     private long size;
 
-    /** The place of the length of the next message that is written. */
+    /** The index of the next nested message's length in {@code lengths}. */
     private int next;
 
-    /** Writes to {@code out}, or counts if it is {@code null}, and then notes the lengths that writing needs. */
+    /**
+     * Creates a writer for {@code out}. If {@code out} is null, the writer only measures, and records the lengths of
+     * nested messages.
+     */
     ProtobufWriter(Presence presence, @Nullable CodedOutputStream out, Measured.Lengths lengths) {
         this.presence = presence;
         this.out = out;
         this.lengths = lengths;
     }
 
-    /** The bytes counted so far. */
+    /** Returns the number of bytes measured so far. */
     long size() {
         return size;
     }
 
-    /** A number of up to 64 bits, without sign. */
+    /** Writes an unsigned 64-bit integer field. */
     public void uint64(int number, long value) throws IOException {
         if (value == 0 && presence == Presence.IMPLICIT) {
             return;
@@ -45,17 +49,17 @@ public final class ProtobufWriter {
         }
     }
 
-    /** A number with sign, negative ones in ten bytes (protobuf's int64). */
+    /** Writes a signed 64-bit integer field (protobuf's int64), which takes ten bytes for a negative value. */
     public void int64(int number, long value) throws IOException {
         uint64(number, value);
     }
 
-    /** A truth value. */
+    /** Writes a boolean field. */
     public void bool(int number, boolean value) throws IOException {
         uint64(number, value ? 1 : 0);
     }
 
-    /** Bytes; {@code null} is not written. */
+    /** Writes a bytes field, unless the value is {@code null}. */
     public void bytes(int number, byte @Nullable [] value) throws IOException {
         if (value == null || (value.length == 0 && presence == Presence.IMPLICIT)) {
             return;
@@ -67,14 +71,14 @@ public final class ProtobufWriter {
         }
     }
 
-    /** Bytes that are not written if there are none. */
+    /** Writes a bytes field, unless the value is empty. */
     public void bytes(int number, Bytes value) throws IOException {
         if (!value.isEmpty()) {
             bytes(number, value.array());
         }
     }
 
-    /** Bytes, which are not copied. */
+    /** Writes a bytes field from a {@code ByteString}, without an intermediate copy. */
     public void byteString(int number, ByteString value) throws IOException {
         if (value.isEmpty() && presence == Presence.IMPLICIT) {
             return;
@@ -86,21 +90,21 @@ public final class ProtobufWriter {
         }
     }
 
-    /** A text. */
+    /** Writes a string field as UTF-8. */
     public void string(int number, String value) throws IOException {
         if (!value.isEmpty() || presence == Presence.EXPLICIT) {
             element(number, value);
         }
     }
 
-    /** Any number of texts, also empty ones. */
+    /** Writes a repeated string field, including any empty strings. */
     public void strings(int number, List<String> values) throws IOException {
         for (String value : values) {
             element(number, value);
         }
     }
 
-    /** Any number of numbers. */
+    /** Writes a repeated unsigned integer field, packed or unpacked according to the presence rule. */
     public void uint64s(int number, List<Long> values) throws IOException {
         if (presence == Presence.EXPLICIT) {
             for (long value : values) {
@@ -122,7 +126,7 @@ public final class ProtobufWriter {
         }
     }
 
-    /** A message within this one, written even if it is empty. */
+    /** Writes a nested message field, even if the message is empty. */
     public <T> void message(int number, Codec<T> codec, T value) throws IOException {
         int known = codec.knownSize(value);
         if (known >= 0) {
@@ -145,19 +149,19 @@ public final class ProtobufWriter {
         }
     }
 
-    /** A writer to the same place whose fields follow another rule. */
+    /** Returns a writer for the same output with a different presence rule. */
     ProtobufWriter with(Presence other) {
         ProtobufWriter inner = new ProtobufWriter(other, out, lengths);
         inner.next = next;
         return inner;
     }
 
-    /** Whether fields are written by this rule. */
+    /** Checks whether this writer uses the given presence rule. */
     boolean follows(Presence rule) {
         return presence == rule;
     }
 
-    /** Goes on behind a writer that {@link #with} made. */
+    /** Continues after the output of a writer that {@link #with} created. */
     void add(ProtobufWriter inner) {
         size += inner.size;
         next = inner.next;

@@ -15,7 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the dialects share: the messages and the numbers of their fields. They differ in what is written when. */
+/**
+ * The messages and field numbers that the etcd and raft-rs formats share. The formats differ in which fields they
+ * write.
+ */
 abstract class RaftFormat implements MessageCodec {
     private static final EntryType[] ENTRY_TYPES = EntryType.values();
 
@@ -28,7 +31,7 @@ abstract class RaftFormat implements MessageCodec {
     private final Codec<Entry> entries;
     private final Codec<Message> messages;
 
-    /** A dialect that knows the types of messages up to {@code lastType}. */
+    /** Creates a format that supports the message types up to and including {@code lastType}. */
     RaftFormat(String dialect, Presence presence, ConfChangeCodec confChanges, MessageType lastType) {
         this.presence = presence;
         this.confChanges = confChanges;
@@ -80,7 +83,10 @@ abstract class RaftFormat implements MessageCodec {
             super(presence);
         }
 
-        /** An entry knows its size with a term and an index, and without the type {@code NORMAL}. */
+        /**
+         * Derives the size from the entry's own encoded size, which includes term and index but omits the type
+         * {@code NORMAL}.
+         */
         @Override
         int knownSize(Entry entry) {
             if (presence == Presence.EXPLICIT) {

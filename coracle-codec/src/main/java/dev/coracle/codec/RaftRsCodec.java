@@ -3,14 +3,14 @@ package dev.coracle.codec;
 import dev.coracle.raft.MessageType;
 
 /**
- * raft-rs's eraftpb: zeros are not written, repeated numbers are packed. An entry's absent data and empty data are the
- * same bytes and read as absent. A priority above zero is also written to the field where older versions look for it,
- * and read from there if the newer one is zero.
+ * The codecs for the {@code eraftpb} format of raft-rs, which omits zero fields and packs repeated numbers. An entry
+ * with empty data therefore decodes as one without data. A positive priority is also written to the legacy field, and
+ * is read from there if the newer field is zero.
  *
- * <p>Message types after {@link MessageType#PRE_VOTE_REPLY} do not exist.
+ * <p>The format does not support message types after {@link MessageType#PRE_VOTE_REPLY}.
  */
 public final class RaftRsCodec extends RaftFormat {
-    /** The only one; it has no state. */
+    /** The stateless singleton instance of this codec. */
     public static final RaftRsCodec INSTANCE = new RaftRsCodec();
 
     private RaftRsCodec() {

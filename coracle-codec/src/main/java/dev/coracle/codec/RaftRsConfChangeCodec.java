@@ -7,12 +7,12 @@ import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfChangeV2;
 
 /**
- * raft-rs's configuration changes: zeros are not written. A learner is added by type 2, which to etcd is an update;
- * {@link ConfChangeType#UPDATE_NODE} does not exist and is refused with an {@link IllegalArgumentException}. Leaving a
- * joint configuration is no bytes at all.
+ * The codec for configuration changes in the format of raft-rs, which omits zero fields. Type 2 adds a learner, whereas
+ * in etcd it updates a node. {@link ConfChangeType#UPDATE_NODE} is not supported, and causes an
+ * {@link IllegalArgumentException}. Leaving a joint configuration is encoded as empty data.
  */
 public final class RaftRsConfChangeCodec implements ConfChangeCodec {
-    /** The only one; it has no state. */
+    /** The stateless singleton instance of this codec. */
     public static final RaftRsConfChangeCodec INSTANCE = new RaftRsConfChangeCodec();
 
     private final ConfChangeFormat format = new ConfChangeFormat(
@@ -24,7 +24,7 @@ public final class RaftRsConfChangeCodec implements ConfChangeCodec {
 
     private RaftRsConfChangeCodec() {}
 
-    /** The codec of a single change, which other messages carry too. */
+    /** Returns the codec for a single membership change, for messages that embed one. */
     public Codec<ConfChangeSingle> singles() {
         return format.singles();
     }

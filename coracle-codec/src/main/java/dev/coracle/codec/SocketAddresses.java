@@ -5,16 +5,18 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 
-/** Addresses in digits with a port, as raftify writes them: {@code 127.0.0.1:60061}, {@code [::1]:60061}. */
+/**
+ * Parses and formats numeric socket addresses as raftify does, such as {@code 127.0.0.1:60061} and {@code [::1]:60061}.
+ */
 public final class SocketAddresses {
     private static final int HIGHEST_PORT = 0xffff;
 
     private SocketAddresses() {}
 
     /**
-     * Reads an address with its port. Names are not looked up.
+     * Parses an IP address and port. Host names are not looked up.
      *
-     * @throws IllegalArgumentException if {@code text} is none
+     * @throws IllegalArgumentException if the string is not an IP literal with a port
      */
     public static InetSocketAddress parse(String text) {
         int colon = text.lastIndexOf(':');
@@ -35,9 +37,9 @@ public final class SocketAddresses {
     }
 
     /**
-     * Writes an address with its port, in digits, without a scope.
+     * Formats an IP address and port, without an IPv6 scope.
      *
-     * @throws IllegalArgumentException if the host is neither resolved nor an address in digits
+     * @throws IllegalArgumentException if the host is neither resolved nor an IP literal
      */
     public static String format(InetSocketAddress address) {
         InetAddress host = host(address);
@@ -49,15 +51,15 @@ public final class SocketAddresses {
         return text + ":" + address.getPort();
     }
 
-    /** The address of a host that is resolved or in digits; a name is refused and never looked up. */
+    /** Returns the IP address of a resolved or literal host. A host name is rejected rather than looked up. */
     static InetAddress host(InetSocketAddress address) {
         return address.getAddress() == null ? literal(address.getHostString()) : address.getAddress();
     }
 
     private static InetAddress literal(String host) {
         try {
-            // In brackets it can only be an address, which the JDK parses without asking anybody; but for a scope it
-            // would look at the machine's interfaces.
+            // Brackets make the JDK parse an IPv6 literal without a DNS lookup. Exclude scopes, for which it would
+            // query the network interfaces.
             boolean version6 = host.contains(":") && !host.contains("%");
             return version6 ? InetAddress.getByName("[" + host + "]") : InetAddress.getByAddress(version4(host));
         } catch (UnknownHostException e) {
@@ -78,7 +80,7 @@ public final class SocketAddresses {
         return octets;
     }
 
-    /** A decimal number, or -1 if it is none, has a leading zero, or is too long or too high. */
+    /** Parses a decimal number, or returns -1 if it is malformed, has a leading zero, or is too long or too large. */
     private static int digits(String text, int mostDigits, int highest) {
         boolean wellFormed = !text.isEmpty()
                 && text.length() <= mostDigits

@@ -3,12 +3,13 @@ package dev.coracle.codec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What raftify's members tell each other about reaching them by TLS. Paths are those of the machine that wrote them.
+ * The TLS settings that raftify's members exchange for connecting to each other. The paths refer to the machine that
+ * sent them.
  *
- * @param certPath the certificate
- * @param keyPath its key
- * @param caCertPath the certificate of the authority
- * @param domainName the name that the certificate must carry
+ * @param certPath the path of the certificate
+ * @param keyPath the path of the private key
+ * @param caCertPath the path of the CA certificate
+ * @param domainName the name that the certificate must contain
  */
 public record TlsConfig(
         @Nullable String certPath,

@@ -1,11 +1,10 @@
 /**
- * Codecs of the core's types, by dialect. {@link dev.coracle.codec.EtcdCodec} writes what etcd's raftpb writes,
- * {@link dev.coracle.codec.RaftRsCodec} what raft-rs's eraftpb writes; {@link dev.coracle.codec.Bincode} is the
- * encoding of what raftify puts into contexts.
+ * Codecs for the Raft core's types in the wire formats of other implementations. {@link dev.coracle.codec.EtcdCodec}
+ * implements etcd's {@code raftpb}, {@link dev.coracle.codec.RaftRsCodec} implements the {@code eraftpb} of raft-rs,
+ * and {@link dev.coracle.codec.Bincode} implements the format of raftify's contexts.
  *
- * <p>All codecs are stateless and may be used by any number of threads. Bytes of others are never trusted: whatever is
- * wrong with them ends in a {@link dev.coracle.codec.CodecException}, and no length that they state is believed before
- * it was compared with the bytes that are there.
+ * <p>All codecs are stateless and thread-safe. Input is never trusted: invalid bytes cause a
+ * {@link dev.coracle.codec.CodecException}, and every length is checked against the available input before it is used.
  */
 @NullMarked
 package dev.coracle.codec;

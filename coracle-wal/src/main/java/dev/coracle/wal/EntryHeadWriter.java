@@ -52,7 +52,7 @@ final class EntryHeadWriter {
         return at + firstBytes + indexBytes + 1 + Varints.shortSize(data.length);
     }
 
-    @SuppressWarnings("EnumOrdinal") // What EntryType says the numbers on the wire are.
+    @SuppressWarnings("EnumOrdinal") // EntryType's ordinals are the numbers on the wire.
     private void takeTerm(Entry entry) {
         term = entry.term();
         type = entry.type();
@@ -77,7 +77,7 @@ final class EntryHeadWriter {
     }
 
     /** Writes the header of any entry byte by byte, and returns the end offset. */
-    @SuppressWarnings("EnumOrdinal") // See above.
+    @SuppressWarnings("EnumOrdinal") // EntryType's ordinals are the numbers on the wire.
     static int putLong(byte[] target, int offset, Entry entry) {
         byte @Nullable [] data = entry.data();
         int at = offset;

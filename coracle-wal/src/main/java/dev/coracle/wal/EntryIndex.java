@@ -98,7 +98,7 @@ final class EntryIndex {
      *
      * @param checksum the running checksum of all data before the entry
      */
-    @SuppressWarnings("ReferenceEquality") // A shortcut: another object for the same segment takes the long way.
+    @SuppressWarnings("ReferenceEquality") // A fast path; an equal segment takes the slow path.
     void add(long index, Segment where, long offset, int checksum) {
         if (where == segment && index > placeIndex && offset - placeOffset < SPACING_BYTES) {
             lastOffset = offset;

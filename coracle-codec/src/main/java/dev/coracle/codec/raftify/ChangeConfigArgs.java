@@ -12,13 +12,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Asks for a change of the members. More than one change makes it joint, to be left by order.
+ * A raftify request to change the cluster's membership. Several changes create a joint configuration, which must be
+ * left explicitly.
  *
- * @param addrs one address for each change, removals too; raftify panics otherwise
- * @param changes what is to change, in raft-rs's numbers
+ * @param addrs one address for each change, including removals; raftify panics otherwise
+ * @param changes the changes, encoded with the type numbers of raft-rs
  */
 public record ChangeConfigArgs(List<String> addrs, List<ConfChangeSingle> changes) {
-    /** The bytes, by the rule of proto3. */
+    /** The protobuf (proto3) codec for this message. */
     public static final Codec<ChangeConfigArgs> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(ChangeConfigArgs args, ProtobufWriter out) throws IOException {
@@ -44,7 +45,7 @@ public record ChangeConfigArgs(List<String> addrs, List<ConfChangeSingle> change
         }
     };
 
-    /** Copies the lists. */
+    /** Creates a request with unmodifiable copies of the lists. */
     public ChangeConfigArgs {
         addrs = List.copyOf(addrs);
         changes = List.copyOf(changes);

@@ -12,17 +12,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The answer to {@link ChangeConfigArgs}.
+ * The response to a raftify membership change, which {@link ChangeConfigArgs} requests.
  *
- * @param resultType how it ended; a success of raftify means nothing before {@code error} was looked at
- * @param assignedIds the ids that the changes were for
- * @param peers the members afterwards ({@link dev.coracle.codec.Peers}); raftify panics if a member's answer has none,
- *     and leaves them out itself after a removal
- * @param error what went wrong, empty for nothing; what is not UTF-8 in it is replaced
+ * @param resultType the outcome. Check {@code error} first, because raftify reports success even for a failure
+ * @param assignedIds the IDs of the changed members
+ * @param peers the resulting members, encoded as {@link dev.coracle.codec.Peers}. raftify panics if they are missing
+ *     from a member's response, but omits them itself after a removal
+ * @param error the error message, or an empty string; invalid UTF-8 is replaced
  */
 public record ChangeConfigResponse(
         ChangeConfigResultType resultType, List<Long> assignedIds, Bytes peers, String error) {
-    /** The bytes, by the rule of proto3. */
+    /** The protobuf (proto3) codec for this message. */
     public static final Codec<ChangeConfigResponse> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(ChangeConfigResponse response, ProtobufWriter out) throws IOException {
@@ -52,7 +52,7 @@ public record ChangeConfigResponse(
         }
     };
 
-    /** Copies the list. */
+    /** Creates a response with an unmodifiable copy of the IDs. */
     public ChangeConfigResponse {
         assignedIds = List.copyOf(assignedIds);
     }

@@ -1,15 +1,15 @@
 package dev.coracle.codec.raftify;
 
-/** How a change of members ended. Ordinals are the numbers on the wire. */
+/** The outcome of a raftify membership change. The ordinals are the numbers on the wire. */
 public enum ChangeConfigResultType {
-    /** The leader's loop has answered: done, unless there is an error text. */
+    /** The leader has processed the request. The change succeeded unless the response has an error message. */
     SUCCESS,
-    /** The node asked does not lead. raftify never sends it. */
+    /** The receiving node is not the leader. raftify never sends this value. */
     WRONG_LEADER,
-    /** No answer in time: unknown whether it was done. */
+    /** The request timed out, so its outcome is unknown. */
     TIMEOUT_ERROR,
-    /** The request was dropped: unknown whether it was done. */
+    /** The request was dropped, so its outcome is unknown. */
     UNKNOWN_ERROR,
-    /** Refused. raftify never sends it. */
+    /** The change was rejected. raftify never sends this value. */
     REJECTED
 }

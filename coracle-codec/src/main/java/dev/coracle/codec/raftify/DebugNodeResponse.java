@@ -8,12 +8,12 @@ import dev.coracle.codec.ProtobufWriter;
 import java.io.IOException;
 
 /**
- * The state of a node as text.
+ * The response to raftify's {@code DebugNode} call.
  *
- * @param resultJson a JSON object
+ * @param resultJson the node's Raft status as a JSON object
  */
 public record DebugNodeResponse(String resultJson) {
-    /** The bytes, by the rule of proto3. */
+    /** The protobuf (proto3) codec for this message. */
     public static final Codec<DebugNodeResponse> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(DebugNodeResponse response, ProtobufWriter out) throws IOException {

@@ -6,9 +6,9 @@ import dev.coracle.codec.Presence;
 import dev.coracle.codec.ProtobufReader;
 import dev.coracle.codec.ProtobufWriter;
 
-/** Nothing, where a call needs no argument or has no answer. */
+/** The empty message, for raftify calls that have no argument or no result. */
 public record Empty() {
-    /** No bytes; unknown fields are skipped. */
+    /** The protobuf codec for this message, which writes no bytes and skips all fields. */
     public static final Codec<Empty> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Empty empty, ProtobufWriter out) {}

@@ -8,13 +8,13 @@ import dev.coracle.codec.ProtobufWriter;
 import java.io.IOException;
 
 /**
- * The members as text.
+ * The response to raftify's {@code GetPeers} call.
  *
- * @param peersJson a JSON object: by node id, an object of {@code addr}, {@code initial_role} and
+ * @param peersJson a JSON object that maps each node ID to an object with {@code addr}, {@code initial_role} and
  *     {@code client_tls_config}
  */
 public record GetPeersResponse(String peersJson) {
-    /** The bytes, by the rule of proto3. */
+    /** The protobuf (proto3) codec for this message. */
     public static final Codec<GetPeersResponse> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(GetPeersResponse response, ProtobufWriter out) throws IOException {

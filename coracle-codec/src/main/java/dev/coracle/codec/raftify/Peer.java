@@ -8,13 +8,13 @@ import dev.coracle.codec.ProtobufWriter;
 import java.io.IOException;
 
 /**
- * A member in {@link Peers}.
+ * The ID and address of one member in a {@link Peers} request.
  *
- * @param nodeId its id
- * @param addr where it listens
+ * @param nodeId the member's ID
+ * @param addr the member's address
  */
 public record Peer(long nodeId, String addr) {
-    /** The bytes, by the rule of proto3. */
+    /** The protobuf (proto3) codec for this message. */
     public static final Codec<Peer> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Peer peer, ProtobufWriter out) throws IOException {

@@ -10,13 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The members that replace those a node knows; all of them become voters. Not what the answers carry, which is
+ * A raftify request that replaces a node's list of members, all of which become voters. Responses use a different type,
  * {@link dev.coracle.codec.Peers}.
  *
- * @param peers the members
+ * @param peers the new members
  */
 public record Peers(List<Peer> peers) {
-    /** The bytes, by the rule of proto3. */
+    /** The protobuf (proto3) codec for this message. */
     public static final Codec<Peers> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Peers peers, ProtobufWriter out) throws IOException {
@@ -38,7 +38,7 @@ public record Peers(List<Peer> peers) {
         }
     };
 
-    /** Copies the list. */
+    /** Creates a request with an unmodifiable copy of the list. */
     public Peers {
         peers = List.copyOf(peers);
     }

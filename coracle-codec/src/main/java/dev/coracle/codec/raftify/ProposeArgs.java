@@ -9,12 +9,12 @@ import dev.coracle.raft.Bytes;
 import java.io.IOException;
 
 /**
- * Proposes an entry.
+ * A raftify request to propose a log entry.
  *
- * @param msg the data of the entry
+ * @param msg the entry's data
  */
 public record ProposeArgs(Bytes msg) {
-    /** The bytes, by the rule of proto3. */
+    /** The protobuf (proto3) codec for this message. */
     public static final Codec<ProposeArgs> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(ProposeArgs args, ProtobufWriter out) throws IOException {

@@ -9,12 +9,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The answer to {@link ProposeArgs}.
+ * The response to a raftify proposal, which {@link ProposeArgs} requests.
  *
- * @param error what went wrong, empty for nothing; what is not UTF-8 in it is replaced
+ * @param error the error message, or an empty string on success; invalid UTF-8 is replaced
  */
 public record ProposeResponse(String error) {
-    /** The bytes, by the rule of proto3. */
+    /** The protobuf (proto3) codec for this message. */
     public static final Codec<ProposeResponse> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(ProposeResponse response, ProtobufWriter out) throws IOException {

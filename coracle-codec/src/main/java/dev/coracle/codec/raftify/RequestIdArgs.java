@@ -8,12 +8,12 @@ import dev.coracle.codec.ProtobufWriter;
 import java.io.IOException;
 
 /**
- * Asks for an id for a node that wants to join.
+ * A raftify request to reserve an ID for a node that wants to join the cluster.
  *
- * @param raftAddr where that node will listen
+ * @param raftAddr the address on which the new node will listen
  */
 public record RequestIdArgs(String raftAddr) {
-    /** The bytes, by the rule of proto3. */
+    /** The protobuf (proto3) codec for this message. */
     public static final Codec<RequestIdArgs> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(RequestIdArgs args, ProtobufWriter out) throws IOException {

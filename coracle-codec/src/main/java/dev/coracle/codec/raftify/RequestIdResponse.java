@@ -10,18 +10,18 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The answer to {@link RequestIdArgs}.
+ * The response to a joining node's request for an ID, {@link RequestIdArgs}.
  *
- * @param code whether there is an id
- * @param leaderId the leader
- * @param leaderAddr where the leader listens
- * @param reservedId the id for the new node
- * @param peers the members ({@link dev.coracle.codec.Peers})
- * @param error what went wrong, empty for nothing; what is not UTF-8 in it is replaced
+ * @param code whether an ID was reserved
+ * @param leaderId the leader's ID
+ * @param leaderAddr the leader's address
+ * @param reservedId the ID for the new node
+ * @param peers the current members, encoded as {@link dev.coracle.codec.Peers}
+ * @param error the error message, or an empty string; invalid UTF-8 is replaced
  */
 public record RequestIdResponse(
         ResultCode code, long leaderId, String leaderAddr, long reservedId, Bytes peers, String error) {
-    /** The bytes, by the rule of proto3. */
+    /** The protobuf (proto3) codec for this message. */
     public static final Codec<RequestIdResponse> CODEC = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(RequestIdResponse response, ProtobufWriter out) throws IOException {

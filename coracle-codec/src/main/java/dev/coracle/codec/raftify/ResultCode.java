@@ -1,11 +1,11 @@
 package dev.coracle.codec.raftify;
 
-/** How a request for an id ended. Ordinals are the numbers on the wire. */
+/** The outcome of a raftify request for a node ID. The ordinals are the numbers on the wire. */
 public enum ResultCode {
-    /** There is an id. */
+    /** An ID was reserved for the new node. */
     OK,
-    /** There is none; the text tells why. */
+    /** No ID was reserved, and the response's error message gives the reason. */
     ERROR,
-    /** The node asked does not lead. raftify never sends it. */
+    /** The receiving node is not the leader. raftify never sends this value. */
     WRONG_LEADER
 }

@@ -1,6 +1,6 @@
 /**
- * The messages of raftify's gRPC service {@code raft_service.RaftService}, one record each with its codec. Raft's own
- * messages go through the same service in raft-rs's dialect ({@link dev.coracle.codec.RaftRsCodec}).
+ * The messages of raftify's gRPC service {@code raft_service.RaftService}, each as a record with its codec. The same
+ * service also carries Raft messages, which {@link dev.coracle.codec.RaftRsCodec} encodes.
  */
 @NullMarked
 package dev.coracle.codec.raftify;

@@ -234,8 +234,9 @@ public final class GrpcTransportConfig implements Cloneable {
         }
 
         /**
-         * In the dialect of raft-rs, where a snapshot is one message that its receiver has in memory whole: the most
-         * bytes of data that one may have, sent or taken. 256 MiB by default, more than 0, at most 2,000 MiB.
+         * Sets the maximum size of a sent or received snapshot with the raft-rs dialect, in which a snapshot is a
+         * single message that the receiver holds in memory. Must be positive and at most 2,000 MiB. The default is 256
+         * MiB.
          */
         public Builder maxSnapshotMessageBytes(int value) {
             require(

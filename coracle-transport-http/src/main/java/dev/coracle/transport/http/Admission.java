@@ -3,15 +3,16 @@ package dev.coracle.transport.http;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides who may talk to this node, after the transport has compared what the protocol names. A place to compare the
- * certificate with the id that is claimed. Called by the network's thread: an answer must not wait for anything.
+ * Decides whether a peer may communicate with this node, after the transport has checked the protocol's headers. Use it
+ * to match the peer's certificate against the node ID that it claims. It is called on the network thread, and must not
+ * block.
  */
 @FunctionalInterface
 public interface Admission {
-    /** Lets everybody in. */
+    /** An admission policy that accepts every peer. */
     Admission OPEN = (node, connection) -> null;
 
-    /** Why a caller that claims to be {@code node} may not talk to this one; {@code null} if it may. */
+    /** Returns the reason for refusing a caller that claims to be the given node, or {@code null} to accept it. */
     @Nullable
     String refusal(long node, Connection connection);
 }

@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 
-/** What a peer answered, as far as it is of interest: the status, and the beginning of a text. */
+/** The relevant parts of a peer's HTTP response: its status and the beginning of its body. */
 final class Answer {
     private static final int MOST_TEXT_BYTES = 256;
 
@@ -45,7 +45,7 @@ final class Answer {
         };
     }
 
-    /** The text on one line; whoever sent it may have put anything into it. */
+    /** Returns the body as one line of printable ASCII, because a peer may send arbitrary characters. */
     String text() {
         StringBuilder line = new StringBuilder();
         text.toString().strip().chars().map(c -> c < ' ' || c > '~' ? '?' : c).forEach(c -> line.append((char) c));

@@ -13,16 +13,16 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The frames of the stream for appends, etcd's msgappv2. After a first whole message, an append that follows the one
- * before it in the same term consists of its entries and its commit index alone:
+ * The frame format of the stream for append messages, etcd's msgappv2. After one full message, an append that continues
+ * the previous one in the same term carries only its entries and commit index:
  *
  * <pre>
- * 0                                                  heartbeat of the link
- * 1, count, count times: length, entry; commit       an append that follows
+ * 0                                                  link heartbeat
+ * 1, count, count times: length, entry; commit       an append that continues the previous one
  * 2, length, message                                 any append
  * </pre>
  *
- * The kind is one byte, all other numbers are eight, big-endian.
+ * <p>The frame type is one byte, and all other numbers are eight bytes in big-endian order.
  */
 final class AppendFrames {
     private static final byte NOTHING = 0;
@@ -33,7 +33,7 @@ final class AppendFrames {
 
     private AppendFrames() {}
 
-    /** Where the next append begins, if it follows. */
+    /** Returns the term and last index of an append, from which the next append would continue. */
     private static EntryId after(Message message) {
         List<Entry> entries = message.entries();
         return new EntryId(
@@ -89,7 +89,10 @@ final class AppendFrames {
     }
 
     static final class Decoder extends FrameDecoder {
-        /** An entry without content takes five times as much memory as bytes on the wire: their number has a limit. */
+        /**
+         * The maximum number of entries in a frame. It is limited because an empty entry needs five times as much
+         * memory as bytes on the wire.
+         */
         private static final long MOST_ENTRIES = 1 << 20;
 
         private enum Piece {
@@ -108,7 +111,7 @@ final class AppendFrames {
         private EntryId position = NOWHERE;
         private Piece awaited = Piece.KIND;
 
-        // Of the frame at hand.
+        // The state of the frame that is being decoded.
         private List<Entry> entries = List.of();
         private long entriesLeft;
         private long frameBytes;

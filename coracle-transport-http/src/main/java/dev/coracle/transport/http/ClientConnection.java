@@ -41,7 +41,9 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
-/** A connection that this node opens, with the answers that come over it. Everything happens on the event loop. */
+/**
+ * An outgoing HTTP connection to a peer, which passes the responses to its subclass. All methods run on the event loop.
+ */
 abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     static final int CHUNK_BYTES = 64 << 10;
     static final WriteBufferWaterMark WATER_MARK = new WriteBufferWaterMark(128 << 10, 256 << 10);
@@ -56,7 +58,7 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     private @Nullable CompletableFuture<List<InetAddress>> lookup;
     private boolean over;
 
-    /** Within an answer that only announces another one. */
+    /** Whether the current response is an informational (1xx) one, which precedes the real response. */
     private boolean provisional;
 
     ClientConnection(TransportContext context, HostPort address) {
@@ -64,12 +66,12 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
         this.address = address;
     }
 
-    /** How answers, and requests, are read. */
+    /** Returns the size limits for decoding HTTP requests and responses. */
     static HttpDecoderConfig decoderConfig() {
         return new HttpDecoderConfig().setMaxHeaderSize(MOST_HEADER_BYTES).setMaxChunkSize(CHUNK_BYTES);
     }
 
-    /** Connects. One of {@link #onOpen} and {@link #onEnd} follows. */
+    /** Starts connecting. Either {@link #onOpen} or {@link #onEnd} is called later. */
     final void open() {
         InetAddress literal = NetUtil.createInetAddressFromIpAddressString(address.host());
         if (literal != null) {
@@ -143,28 +145,28 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** The connection is there: time to send a request. */
+    /** Called when the connection has been established, so that a request can be sent. */
     abstract void onOpen(Channel open);
 
-    /** An answer begins. */
+    /** Called when a response's status and headers have arrived. */
     abstract void onAnswer(HttpResponse head);
 
-    /** Bytes of the answer's body; only valid during the call. */
+    /** Called with part of a response's body. The buffer is valid only during the call. */
     abstract void onBody(ByteBuf bytes);
 
-    /** The answer is complete. */
+    /** Called when a response is complete. */
     abstract void onAnswerEnd();
 
-    /** For now no more can be read. */
+    /** Called when all currently available input has been read. */
     void onReadComplete() {}
 
-    /** There is room for more, or there is none. */
+    /** Called when the connection's write buffer has become full, or has space again. */
     void onWritabilityChanged() {}
 
-    /** It is over. Called once, unless it was closed from this side. */
+    /** Called once when the connection has ended, unless it was ended by {@link #close}. */
     abstract void onEnd(String trouble);
 
-    /** Ends it, with a reason that {@link #onEnd} gets. */
+    /** Closes the connection, and passes the given reason to {@link #onEnd}. */
     final void end(String trouble) {
         if (!over) {
             close();
@@ -172,7 +174,7 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Ends it; nothing is called any more. */
+    /** Closes the connection without any further callbacks. */
     final void close() {
         over = true;
         if (lookup != null) {
@@ -191,15 +193,15 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
         return channel;
     }
 
-    /** A request without a body, as Go writes one. */
+    /** Creates a GET request with the headers that Go's client sends. */
     final HttpRequest get(String path) {
         return request(HttpMethod.GET, path);
     }
 
     /**
-     * A request with a body.
+     * Creates a POST request.
      *
-     * @param length its length, or -1 if it is not known before
+     * @param length the length of the body, or -1 for chunked encoding
      */
     final HttpRequest post(String path, String contentType, long length) {
         HttpRequest request = request(HttpMethod.POST, path);
@@ -218,7 +220,7 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
         return request;
     }
 
-    /** Adds who asks. */
+    /** Adds the headers that identify this node and its cluster to a request. */
     final HttpRequest signed(HttpRequest request, @Nullable Long receiver) {
         HttpHeaders headers = request.headers();
         headers.set(Protocol.CLUSTER_ID, Protocol.hex(context.config.clusterId));

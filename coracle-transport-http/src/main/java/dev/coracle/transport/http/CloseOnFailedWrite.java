@@ -8,13 +8,16 @@ import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 
 /**
- * Closes a connection when a write fails. Netty leaves it open if it only lacks memory, and the receiver would take the
- * following bytes for the missing ones.
+ * Closes a connection when a write fails. Netty keeps the connection open after an out-of-memory failure, and the
+ * receiver would then misread the following bytes as the missing ones.
  */
 final class CloseOnFailedWrite extends ChannelOutboundHandlerAdapter {
     private CloseOnFailedWrite() {}
 
-    /** Guards a complete pipeline at both ends: an encoder can fail, and so can each of the pieces that it writes. */
+    /**
+     * Installs this handler at both ends of a complete pipeline, to catch failures of an encoder and of each buffer
+     * that it writes.
+     */
     static void guard(Channel channel) {
         channel.pipeline().addFirst(new CloseOnFailedWrite()).addLast(new CloseOnFailedWrite());
     }

@@ -5,9 +5,9 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a request comes from.
+ * The network connection on which a request arrived.
  *
- * @param remote the other end
- * @param session its TLS session, with the peer's certificates if it had to show some; {@code null} without TLS
+ * @param remote the peer's address
+ * @param session the TLS session, including the peer's certificates if they were required; {@code null} without TLS
  */
 public record Connection(SocketAddress remote, @Nullable SSLSession session) {}

@@ -4,17 +4,18 @@ import dev.coracle.codec.CodecException;
 import io.netty.buffer.ByteBuf;
 
 /**
- * What is done with one request. Unless a body was the last it asks its {@link ServerConnection} for more, now or later,
- * or it answers; after the last it answers. Everything happens on the event loop.
+ * Handles the body of one incoming request. After each part of the body, it must eventually either ask its
+ * {@link ServerConnection} for more or respond. After the last part, it must respond. All methods run on the event
+ * loop.
  */
 interface Exchange {
     /**
-     * A part of the body, maybe an empty one; the bytes are only valid during the call.
+     * Called with a part of the body, which may be empty. The buffer is valid only during the call.
      *
-     * @throws CodecException if they are wrong, which is answered
+     * @throws CodecException if the body is malformed, which is reported to the sender
      */
     void onBody(ByteBuf bytes, boolean last) throws CodecException;
 
-    /** It is over: answered, or the connection is gone. Called once. */
+    /** Called once when the response has been sent or the connection has closed. */
     default void onOver() {}
 }

@@ -8,14 +8,14 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Cuts the bytes of one stream into messages, however they were cut on their way. Each connection begins with a fresh
- * one; after an exception it must not be used any more.
+ * Decodes the bytes of one stream into messages, regardless of how the network split them. Each connection needs a new
+ * decoder, and a decoder must not be used after an exception.
  *
- * <p>A frame is a sequence of pieces, and the length of each is known when it begins. A length is compared with the limit
- * before anything is allocated for it, and memory grows with what has arrived, not with what was announced.
+ * <p>A frame is a sequence of pieces, each of whose length is known before it starts. Lengths are checked against the
+ * limit before allocating, and memory grows with the bytes received rather than with the announced length.
  */
 abstract class FrameDecoder {
-    /** What {@link #take} returns behind the last piece. */
+    /** The value that {@link #take} returns to stop decoding. */
     static final int STOP = -1;
 
     private static final byte[] NOTHING = {};
@@ -25,7 +25,7 @@ abstract class FrameDecoder {
     final int maxFrameBytes;
     private int pieceBytes;
 
-    /** The beginning of a piece whose end has not arrived. */
+    /** Buffers a piece that has arrived only partially. */
     private byte[] begun = NOTHING;
 
     private int begunBytes;
@@ -36,10 +36,10 @@ abstract class FrameDecoder {
     }
 
     /**
-     * Takes all of {@code in}, or what stands before the stop, and adds the messages that are complete, without the
-     * heartbeats of the link.
+     * Consumes the input until it is exhausted or decoding stops, and adds each complete message except link heartbeats
+     * to {@code out}.
      *
-     * @throws CodecException if a frame is too long or no frame
+     * @throws CodecException if a frame is malformed or too long
      */
     final void decode(ByteBuf in, List<Message> out) throws CodecException {
         while (in.readableBytes() >= pieceBytes - begunBytes) {
@@ -85,7 +85,7 @@ abstract class FrameDecoder {
         }
     }
 
-    /** Takes the piece that was asked for and returns the length of the next one, or {@link #STOP}. */
+    /** Processes a complete piece of a frame, and returns the length of the next piece, or {@link #STOP}. */
     abstract int take(ByteBuffer piece, List<Message> out) throws CodecException;
 
     /** Reads the length of a message or an entry. */

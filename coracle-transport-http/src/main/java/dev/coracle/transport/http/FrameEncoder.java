@@ -8,22 +8,25 @@ import dev.coracle.raft.Message;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 
-/** Turns messages into the frames of one stream. Each connection begins with a fresh one. */
+/** Encodes messages as the frames of one stream. Each connection needs a new encoder. */
 abstract class FrameEncoder {
-    /** What goes over an idle stream so that its reader does not give it up. It names nobody. */
+    /**
+     * The keepalive that is sent on an idle stream, so that the reader does not time out. Its sender and receiver are
+     * 0.
+     */
     static final Message LINK_HEARTBEAT = new Message.Heartbeat(0, 0, 0, 0, Bytes.EMPTY);
 
     /**
-     * Appends a message's frame.
+     * Appends a message's frame to the buffer.
      *
-     * @param sizeBytes the size of the message's own bytes
+     * @param sizeBytes the encoded size of the message
      */
     abstract void encode(Message message, int sizeBytes, ByteBuf out);
 
     /** Appends the frame of {@link #LINK_HEARTBEAT}. */
     abstract void encodeLinkHeartbeat(ByteBuf out);
 
-    /** Appends the bytes of a value, whose number is known. */
+    /** Appends a value to the buffer, given its encoded size. */
     static <T> void write(Codec<T> codec, T value, int sizeBytes, ByteBuf out) {
         out.ensureWritable(sizeBytes);
         CodedOutputStream coded = CodedOutputStream.newInstance(out.nioBuffer(out.writerIndex(), sizeBytes));
@@ -36,7 +39,7 @@ abstract class FrameEncoder {
         out.writerIndex(out.writerIndex() + sizeBytes);
     }
 
-    /** Tells a link's heartbeat from a leader's. */
+    /** Checks whether a message is a stream keepalive rather than a leader's Raft heartbeat. */
     static boolean isLinkHeartbeat(Message message) {
         return message instanceof Message.Heartbeat && message.from() == 0 && message.to() == 0;
     }

@@ -33,7 +33,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The port: who may ask for what. Statuses, texts and the order of the checks are those of etcd. */
+/**
+ * The HTTP server that validates and routes peers' requests. Its status codes, messages and order of checks match
+ * etcd's.
+ */
 final class HttpServer {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
     private static final int MAX_TLS_WARNINGS = 100;
@@ -43,7 +46,11 @@ final class HttpServer {
     private final Peers peers;
     private final Channel listening;
 
-    /** @throws IOException if the address cannot be bound */
+    /**
+     * Starts listening on the configured address.
+     *
+     * @throws IOException if the address cannot be bound
+     */
     HttpServer(TransportContext context, Peers peers) throws IOException {
         this.context = context;
         this.peers = peers;
@@ -77,13 +84,13 @@ final class HttpServer {
         return ((InetSocketAddress) listening.localAddress()).getPort();
     }
 
-    /** Takes no more connections. */
+    /** Stops accepting connections. */
     void close() {
         ignore(listening.close());
     }
 
     private void initialize(Channel accepted) {
-        // An eviction bypasses TLS, whose orderly end would wait for the other side.
+        // Evict by closing the socket directly, because a graceful TLS shutdown would wait for the peer.
         ConnectionLimit.Place place =
                 context.connections.accept(() -> accepted.unsafe().close(accepted.newPromise()));
         if (place == null) {
@@ -122,7 +129,10 @@ final class HttpServer {
         }
     }
 
-    /** Begins with a request; {@code null} if it is answered already. */
+    /**
+     * Starts handling a request, and returns the handler for its body, or {@code null} if a response has already been
+     * sent.
+     */
     @Nullable
     Exchange open(HttpRequest request, ServerConnection connection) {
         String uri = request.uri();
@@ -234,7 +244,7 @@ final class HttpServer {
             connection.refuse(HttpResponseStatus.SERVICE_UNAVAILABLE, "the node is starting");
             return null;
         }
-        // A long post must not be evicted before its message can be checked.
+        // Admit the connection now, so that a long POST is not evicted before its message can be checked.
         connection.place.admitClient(true);
         Sender sender = new Sender(context, peers, headers, connection);
         return snapshot

@@ -50,7 +50,7 @@ final class HttpSettings extends TransportSettings {
         }
     }
 
-    /** Whether the peers are spoken to in TLS. */
+    /** Returns true if outgoing connections use TLS. */
     boolean tls() {
         return clientTls != null;
     }

@@ -11,20 +11,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The network of one node over etcd's rafthttp: messages and snapshots to and from its peers on one port, in the bytes that
- * Go's nodes use, so that these can be its peers.
+ * A transport that implements etcd's rafthttp protocol, so that etcd's Go nodes can be peers. It carries messages and
+ * snapshots on a single port, and can be used as soon as it is bound.
  *
- * <p>Each node asks each other one for two streams, and gets the other's messages on them. What cannot go by a stream is
- * posted, and so are snapshots, on connections of their own. Others are refused with etcd's statuses and texts; whoever
- * breaks the rule that a message names its sender, this node and the cluster gets 400, which harms nobody.
+ * <p>Each node requests two streams from every peer, on which it receives that peer's messages. Snapshots, and messages
+ * for which no stream is open, are sent by POST on separate connections. Invalid callers are refused with etcd's status
+ * codes and messages. A message with the wrong sender, receiver or cluster gets status 400.
  *
- * <p>Every queue has a limit. Towards a slow peer messages are dropped beyond it, and reported once as unreachable; from a
- * fast one no more is read than the node takes. It may be used as soon as it is bound.
+ * <p>All queues are bounded. When the queue for a slow peer is full, messages are dropped and the peer is reported as
+ * unreachable once. Reading from a fast peer pauses while the node cannot accept more.
  */
 public final class HttpTransport implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
 
-    /** How long each of the steps of closing may take; they end at once unless something hangs. */
+    /** The timeout for each step of closing. The steps finish immediately unless something hangs. */
     private static final long CLOSE_MILLIS = 500;
 
     private final HttpSettings config;
@@ -32,7 +32,7 @@ public final class HttpTransport implements Transport {
     private final Peers peers;
     private final HttpServer server;
 
-    /** Links with messages since the last flush. Confined to the loop. */
+    /** The peer links that have queued messages since the last flush. Used only by the node's event loop. */
     private List<Link> dirty = new ArrayList<>();
 
     private boolean closed;
@@ -51,7 +51,7 @@ public final class HttpTransport implements Transport {
     }
 
     /**
-     * Opens the port.
+     * Creates a transport, and binds it to the configured listen address.
      *
      * @throws IOException if the address cannot be bound
      */
@@ -59,40 +59,51 @@ public final class HttpTransport implements Transport {
         return new HttpTransport(config.settings);
     }
 
-    /** Where it listens, {@code host:port}, with the port that the system chose if it was asked to. */
+    /** Returns the {@code host:port} address on which this transport listens, with the port that was actually bound. */
     public String boundAddress() {
         return new HostPort(config.listenAddress.host(), server.port()).toString();
     }
 
-    /** The most bytes of data and context that an entry may have; longer ones must be refused when proposed. */
+    /**
+     * Returns the maximum combined size of a log entry's data and context that this transport can carry. Larger entries
+     * must be rejected when they are proposed.
+     */
     public int maxEntryBytes() {
         return config.maxFrameBytes - 2 * HttpSettings.OVERHEAD_BYTES;
     }
 
-    /** Whether the last thing that was tried with a peer worked. Any thread may ask. */
+    /**
+     * Returns true if the most recent attempt to communicate with the peer succeeded. May be called from any thread.
+     */
     public boolean isActive(long peer) {
         Link link = peers.link(peer);
         return link != null && link.isActive();
     }
 
-    /** Whether all messages to a peer go by streams. Any thread may ask. */
+    /**
+     * Returns true if both streams to the peer are open, so that no message has to be sent by POST. May be called from
+     * any thread.
+     */
     public boolean isStreaming(long peer) {
         Link link = peers.link(peer);
         return link != null && link.isStreaming();
     }
 
     /**
-     * Sends a proposal to the leader in the name of this node, as members of an etcd cluster that do not lead do. What
-     * becomes of it is not told: it shows in the log. Any thread may call.
+     * Forwards a proposal to the leader on behalf of this node, as an etcd follower does. The outcome is not reported,
+     * and is visible only in the log. May be called from any thread.
      *
-     * @return false if it cannot be sent: the leader is not known here, or too much is waiting
+     * @return false if the proposal was not sent, because the leader's address is unknown or the queue is full
      */
     public boolean forward(Message.Propose proposal) {
         Link link = peers.link(proposal.to());
         return link != null && link.offer(proposal);
     }
 
-    /** Never: raftexample ignores the newer form without a word, and etcd's own members propose only the older one. */
+    /**
+     * Returns false, because raftexample silently ignores {@code ConfChangeV2}, and etcd's members propose only the
+     * older format.
+     */
     @Override
     public boolean takesNewerChanges() {
         return false;
@@ -147,10 +158,10 @@ public final class HttpTransport implements Transport {
     }
 
     /**
-     * Tells where a node is to be found, replacing what was known of it. It is asked for its streams at once.
+     * Sets a peer's address, replacing any earlier one, and immediately requests the peer's streams.
      *
-     * @throws IllegalArgumentException if the address is neither a URL of host and port nor {@code host:port}, or its
-     *     scheme is not that of this node
+     * @throws IllegalArgumentException if the address is neither {@code host:port} nor a URL with host and port, or if
+     *     its scheme does not match this node's TLS setting
      */
     @Override
     public synchronized void setPeer(long id, String address) {
@@ -168,9 +179,9 @@ public final class HttpTransport implements Transport {
     }
 
     /**
-     * Ends everything: streams are closed in an orderly way, snapshots that are under way break off, the threads end.
-     * Takes two seconds at most, whatever hangs. Nothing is handed in afterwards. Closing again does nothing. Not to be
-     * called on a thread of the transport.
+     * Shuts this transport down: closes streams gracefully, aborts snapshot transfers, and stops all threads. This
+     * takes at most two seconds, even if something hangs, and no messages are delivered afterward. Later calls have no
+     * effect. This method must not be called on one of the transport's threads.
      */
     @Override
     public void close() {

@@ -9,12 +9,14 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 
-/** How an {@link HttpTransport} behaves. Built by {@link #builder}, which checks every value; immutable. */
+/**
+ * The immutable configuration of an {@link HttpTransport}. Create it with {@link #builder}, which validates all values.
+ */
 public final class HttpTransportConfig implements Cloneable {
-    /** The default of {@link Builder#maxFrameBytes}: 16 MiB. */
+    /** The default value of {@link Builder#maxFrameBytes}, which is 16 MiB. */
     public static final int DEFAULT_MAX_FRAME_BYTES = TransportSettings.DEFAULT_MAX_FRAME_BYTES;
 
-    /** The default of {@link Builder#maxSnapshotMessageBytes}: 256 MiB. */
+    /** The default value of {@link Builder#maxSnapshotMessageBytes}, which is 256 MiB. */
     public static final int DEFAULT_MAX_SNAPSHOT_MESSAGE_BYTES = TransportSettings.DEFAULT_MAX_SNAPSHOT_MESSAGE_BYTES;
 
     final HttpSettings settings;
@@ -23,94 +25,101 @@ public final class HttpTransportConfig implements Cloneable {
         this.settings = settings;
     }
 
-    /** A builder with the defaults. Id, cluster id, listen address, snapshot store and clock have none. */
+    /**
+     * Returns a builder with the default values. The node ID, cluster ID, listen address, snapshot store and clock are
+     * required.
+     */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** Collects the values. */
+    /** A builder for an {@link HttpTransportConfig}. */
     public static final class Builder {
         private final HttpSettings settings = new HttpSettings();
         private String listenAddress = "";
 
         private Builder() {}
 
-        /** This node's id; not 0. */
+        /** Sets this node's ID, which must not be 0. */
         public Builder id(long value) {
             settings.id = value;
             return this;
         }
 
-        /** The one group that is carried; 0 by default. It is not told: all nodes must mean the same. */
+        /**
+         * Sets the ID of the Raft group whose messages the transport carries. The protocol does not transmit it, so all
+         * nodes must use the same value. The default is 0.
+         */
         public Builder group(long value) {
             settings.group = value;
             return this;
         }
 
-        /** The cluster; 0x1000 in raftexample. */
+        /** Sets the cluster's ID. etcd's raftexample uses 0x1000. */
         public Builder clusterId(long value) {
             settings.clusterId = value;
             return this;
         }
 
-        /** Where to listen, a URL or {@code host:port}; port 0 leaves the choice to the system. */
+        /** Sets the address to listen on, as a URL or {@code host:port}. Port 0 selects a free port. */
         public Builder listenAddress(String value) {
             listenAddress = value;
             return this;
         }
 
         /**
-         * The URLs of this node that it tells with each request, so that a node that does not know it yet can answer;
-         * none by default, as raftexample does.
+         * Sets the URLs that this node advertises in each request, so that a peer that does not know it yet can
+         * respond. By default, none are advertised, as in raftexample.
          */
         public Builder advertisedUrls(List<String> value) {
             settings.advertisedUrls = List.copyOf(value);
             return this;
         }
 
-        /** Where snapshots are read and stored. */
+        /** Sets the store from which outgoing snapshots are read, and to which incoming snapshots are written. */
         public Builder snapshots(SnapshotStore value) {
             settings.snapshots = value;
             return this;
         }
 
-        /** The time of day, which answers carry. Nothing depends on it. */
+        /** Sets the wall clock for the timestamps in HTTP responses. It is not used for anything else. */
         public Builder clock(InstantSource value) {
             settings.clock = value;
             return this;
         }
 
         /**
-         * TLS for those who call; without, by default. Who shall prove that he is a member must be asked for a
-         * certificate here ({@code ClientAuth.REQUIRE}), and {@link #admission} must compare it with the id.
+         * Sets the TLS context for incoming connections. By default, they are not encrypted. To authenticate members,
+         * require client certificates ({@code ClientAuth.REQUIRE}), and match them against the node ID in
+         * {@link #admission}.
          */
         public Builder serverTls(SslContext value) {
             settings.serverTls = value;
             return this;
         }
 
-        /** TLS for those who are called; without, by default. */
+        /** Sets the TLS context for outgoing connections. By default, they are not encrypted. */
         public Builder clientTls(SslContext value) {
             settings.clientTls = value;
             return this;
         }
 
-        /** Who may talk to this node; everybody, by default. */
+        /** Sets the policy that decides which peers are accepted. By default, all are. */
         public Builder admission(Admission value) {
             settings.admission = value;
             return this;
         }
 
-        /** Who hears what happens; nobody by default. */
+        /** Sets the listener for network events. By default there is none. */
         public Builder listener(TransportListener value) {
             settings.listener = value;
             return this;
         }
 
         /**
-         * Whether a snapshot is posted as one message with its data, as raftexample must get it; true by default.
-         * Otherwise its data follows its message, as between members of etcd, and neither side keeps it in memory. Both
-         * are taken always.
+         * Sets whether a snapshot's data is embedded in its message, as raftexample requires. The default is true. If
+         * false, the data is streamed after the message, as between etcd members, and neither side holds it in memory.
+         * Both forms are always accepted from peers.
          */
         public Builder snapshotsInMessages(boolean value) {
             settings.snapshotsInMessages = value;
@@ -118,8 +127,9 @@ public final class HttpTransportConfig implements Cloneable {
         }
 
         /**
-         * Whether a node that was removed is told that it was for good, as etcd does; a raftexample exits at that. By
-         * default it hears what a stranger hears, as from a raftexample.
+         * Sets whether a removed node is told that it was permanently removed, as etcd does. A raftexample node exits
+         * when it is told that. By default, a removed node gets the same response as an unknown node, as in
+         * raftexample.
          */
         public Builder tellRemoved(boolean value) {
             settings.tellRemoved = value;
@@ -127,8 +137,9 @@ public final class HttpTransportConfig implements Cloneable {
         }
 
         /**
-         * The longest message that is sent or taken, in bytes; 16 MiB by default, at least 4 KiB, the same on all our
-         * nodes. A message of one entry must fit: see {@link HttpTransport#maxEntryBytes}. Go nodes have no such limit.
+         * Sets the maximum size of a sent or received message, in bytes. Must be at least 4 KiB and the same on all
+         * Coracle nodes; Go nodes have no such limit. The default is 16 MiB. The value also limits the size of a log
+         * entry; see {@link HttpTransport#maxEntryBytes}.
          */
         public Builder maxFrameBytes(int value) {
             settings.maxFrameBytes(value);
@@ -136,85 +147,99 @@ public final class HttpTransportConfig implements Cloneable {
         }
 
         /**
-         * The longest message with a snapshot's data within it that is taken, in bytes; 256 MiB by default, more than
-         * 0. It is kept in memory, and no second one longer than a frame is taken at the same time.
+         * Sets the maximum size of a received message with an embedded snapshot, in bytes. Must be positive. The
+         * default is 256 MiB. Such a message is held in memory, and only one that exceeds {@link #maxFrameBytes} is
+         * accepted at a time.
          */
         public Builder maxSnapshotMessageBytes(int value) {
             settings.maxSnapshotMessageBytes = positive(value, "maxSnapshotMessageBytes");
             return this;
         }
 
-        /** The most bytes of messages that wait for one peer; 32 MiB by default, more than 0. */
+        /**
+         * Sets the maximum total size of the messages queued for one peer, in bytes. Must be positive. The default is
+         * 32 MiB.
+         */
         public Builder maxQueueBytes(long value) {
             settings.maxQueueBytes(value);
             return this;
         }
 
-        /** The most messages that wait for one peer; 65,536 by default, more than 0. */
+        /** Sets the maximum number of messages queued for one peer. Must be positive. The default is 65,536. */
         public Builder maxQueueMessages(int value) {
             settings.maxQueueMessages(value);
             return this;
         }
 
-        /** The most messages that wait to be posted to a peer that has opened no stream; 64 by default, more than 0. */
+        /**
+         * Sets the maximum number of messages queued to be sent by POST to a peer that has no open stream. Must be
+         * positive. The default is 64.
+         */
         public Builder maxPosts(int value) {
             settings.maxPosts = positive(value, "maxPosts");
             return this;
         }
 
-        /** The pieces in which a snapshot is read and sent, in bytes; 256 KiB by default, more than 0. */
+        /**
+         * Sets the size of the chunks in which a snapshot is read and sent, in bytes. Must be positive. The default is
+         * 256 KiB.
+         */
         public Builder chunkBytes(int value) {
             settings.chunkBytes(value);
             return this;
         }
 
-        /** How many snapshots may arrive at once; 4 by default, more than 0. */
+        /** Sets the maximum number of concurrent incoming snapshot transfers. Must be positive. The default is 4. */
         public Builder maxIncomingSnapshots(int value) {
             settings.maxIncomingSnapshots(value);
             return this;
         }
 
         /**
-         * How many connections others may open to this node; 1,024 by default, more than 0. Fewer are kept if the ports of
-         * the process would otherwise take more than about half of its free file descriptors. A full port makes room by
-         * closing connections that carry neither streams nor posts.
+         * Sets the maximum number of incoming connections. Must be positive. The default is 1,024. The limit is lowered
+         * if the process's ports would otherwise use more than about half of its free file descriptors. At the limit,
+         * connections that carry neither streams nor POSTs are evicted.
          */
         public Builder maxConnections(int value) {
             settings.maxConnections = positive(value, "maxConnections");
             return this;
         }
 
-        /** How long a connection may stay without a first request; 10 s by default. */
+        /**
+         * Sets how long a new connection may take to send its first request before it is closed. The default is 10
+         * seconds.
+         */
         public Builder handshakeTimeout(Duration value) {
             settings.handshakeTimeout(value);
             return this;
         }
 
         /**
-         * How long a peer may be silent on a stream, or leave a request without an answer, before the connection is
-         * given up; 5 s by default, as in etcd. Streams from this node carry a sign of life three times in that time.
+         * Sets how long a stream may be idle, or a request may go without a response, before the connection is closed.
+         * The default is 5 seconds, as in etcd. This node sends three keepalives on its streams within this time.
          */
         public Builder silenceTimeout(Duration value) {
             settings.silenceTimeout = positive(value, "silenceTimeout");
             return this;
         }
 
-        /** How long a snapshot may make no progress before it is given up; 30 s by default. */
+        /** Sets how long a snapshot transfer may make no progress before it is aborted. The default is 30 seconds. */
         public Builder snapshotStallTimeout(Duration value) {
             settings.snapshotStallTimeout(value);
             return this;
         }
 
-        /** How long to wait before a stream is asked for again; 100 ms by default, as in etcd. */
+        /** Sets the delay before a lost stream is requested again. The default is 100 ms, as in etcd. */
         public Builder redialInterval(Duration value) {
             settings.redialInterval = positive(value, "redialInterval");
             return this;
         }
 
         /**
-         * Checks the values.
+         * Validates the values and builds the configuration.
          *
-         * @throws IllegalArgumentException naming the field, its value and the rule
+         * @throws IllegalArgumentException if a value is invalid; the message names the setting, its value and the
+         *     constraint
          */
         public HttpTransportConfig build() {
             HttpSettings built = (HttpSettings) settings.copy();

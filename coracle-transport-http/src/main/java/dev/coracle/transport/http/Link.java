@@ -12,10 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All that connects this node with one peer: the two streams that the peer has asked for, on which messages go to it; the
- * two that this node asks it for, on which its messages come; and posts, for what no stream takes.
+ * All connections to one peer: two outgoing streams that the peer requested, two incoming streams that this node
+ * requested, and POSTs for messages that have no stream.
  *
- * <p>The loop gathers messages and hands them over at a flush; everything else happens on the event loop.
+ * <p>The node's event loop collects messages and hands them over at each flush. Everything else runs on the network
+ * event loop.
  */
 final class Link {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
@@ -27,10 +28,10 @@ final class Link {
 
     private volatile boolean active;
 
-    // The node's loop's.
+    // Used only by the node's event loop.
     private List<Queued> outbox = new ArrayList<>();
 
-    // The event loop's.
+    // Used only by the network event loop.
     private final StreamWriter appendWriter;
     private final StreamWriter messageWriter;
     private final StreamReader appendReader;
@@ -59,7 +60,10 @@ final class Link {
         return TransportContext.name(peer);
     }
 
-    /** Gathers a message for the next flush, and returns whether it is the first. Called by the node's loop only. */
+    /**
+     * Queues a message for the next flush, and returns true if it is the first since the last flush. Called only by the
+     * node's event loop.
+     */
     boolean send(Message message) {
         int size = context.messages.sizeOf(message);
         int most = context.config.maxFrameBytes - HttpSettings.OVERHEAD_BYTES;
@@ -81,14 +85,17 @@ final class Link {
         return outbox.size() == 1;
     }
 
-    /** Hands over what was gathered. Called by the node's loop only. */
+    /** Removes and returns the messages queued since the last flush. Called only by the node's event loop. */
     List<Queued> takeOutbox() {
         List<Queued> batch = outbox;
         outbox = new ArrayList<>();
         return batch;
     }
 
-    /** Queues one message from outside of the loop; false if there is no room. */
+    /**
+     * Queues a message from outside the node's event loop. Returns false if the message is too large or the queue is
+     * full.
+     */
     boolean offer(Message message) {
         int size = context.messages.sizeOf(message);
         if (size > context.config.maxFrameBytes - HttpSettings.OVERHEAD_BYTES || !backlog.reserve(size)) {
@@ -98,12 +105,12 @@ final class Link {
         return true;
     }
 
-    /** A message has left its queue. */
+    /** Releases the backlog capacity of a message that has left its queue. */
     void release(Queued queued) {
         backlog.release(queued.sizeBytes());
     }
 
-    /** A message is lost. That is reported once; any thread may call. */
+    /** Records a lost message, and reports the peer as unreachable once per outage. May be called from any thread. */
     void drop() {
         context.config.listener.sendFailed(peer);
         if (backlog.drop()) {
@@ -111,12 +118,12 @@ final class Link {
         }
     }
 
-    /** Dropping, if there was any, is over. */
+    /** Records that the backlog has drained, so that the next lost message is reported again. */
     void caughtUp() {
         backlog.caughtUp();
     }
 
-    /** Drops what waits. */
+    /** Drops all messages in the given queue. */
     void dropAll(ArrayDeque<Queued> queue) {
         if (queue.isEmpty()) {
             return;
@@ -127,7 +134,7 @@ final class Link {
         drop();
     }
 
-    /** Sends what was gathered, each message the best way that there is. */
+    /** Sends each message of a batch on a suitable stream, or by POST if none is open. */
     void enqueue(List<Queued> batch) {
         for (int i = 0; i < batch.size(); i++) {
             Queued queued = batch.get(i);
@@ -147,7 +154,7 @@ final class Link {
         poster.pump();
     }
 
-    /** Sends a snapshot beside everything else; one at a time. */
+    /** Sends a snapshot on its own connection. Only one snapshot is sent to the peer at a time. */
     void sendSnapshot(Message.InstallSnapshot message) {
         HostPort target = address;
         if (closed || target == null) {
@@ -176,9 +183,9 @@ final class Link {
     }
 
     /**
-     * Takes the peer's address.
+     * Sets the peer's address.
      *
-     * @param known whether it is a member, and not only somebody who told where he is
+     * @param known true for a cluster member, and false for an unknown node that only advertised its address
      */
     void setAddress(HostPort newAddress, boolean known) {
         if (closed || (newAddress.equals(address) && member == known)) {
@@ -203,7 +210,10 @@ final class Link {
         return address;
     }
 
-    /** Whether its streams are served: strangers that told where they are only get answers. */
+    /**
+     * Checks whether the peer is a member, whose stream requests are served. Unknown nodes only receive replies by
+     * POST.
+     */
     boolean isMember() {
         return member && !closed;
     }
@@ -212,7 +222,7 @@ final class Link {
         return type == StreamType.APPENDS ? appendWriter : messageWriter;
     }
 
-    /** Ends it for good. What waits is dropped; streams end in an orderly way. */
+    /** Closes this link permanently. Queued messages are dropped, and streams are closed gracefully. */
     void close(String reason) {
         if (closed) {
             return;
@@ -231,7 +241,7 @@ final class Link {
         }
     }
 
-    /** Something worked. */
+    /** Marks the peer as reachable after a successful operation. */
     void activate() {
         if (!active && !closed) {
             active = true;
@@ -240,7 +250,7 @@ final class Link {
         }
     }
 
-    /** Something failed. */
+    /** Marks the peer as unreachable after a failed operation. */
     void deactivate(String reason) {
         if (active) {
             active = false;
@@ -249,12 +259,12 @@ final class Link {
         }
     }
 
-    /** The peer has opened a stream: a refusal would be news. */
+    /** Records that the peer accepted a stream, so that its next refusal is reported again. */
     void accepted() {
         lastRefusal = null;
     }
 
-    /** The peer does not talk to this node; it is there, though. */
+    /** Records that the peer is reachable but has refused this node. */
     void refused(Answer answer) {
         refused(answer.refusal(), answer.text());
     }
@@ -266,12 +276,12 @@ final class Link {
         }
     }
 
-    /** Whether the last thing that was tried with the peer worked. Any thread may call. */
+    /** Returns true if the most recent operation with the peer succeeded. May be called from any thread. */
     boolean isActive() {
         return active;
     }
 
-    /** Whether all messages go by streams. */
+    /** Returns true if both outgoing streams are open. */
     boolean isStreaming() {
         return appendWriter.isAttached() && messageWriter.isAttached();
     }

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The frames of the stream for everything: a length of eight bytes, big-endian, and the message. */
+/** The frame format of the stream for general messages: an eight-byte big-endian length, followed by the message. */
 final class MessageFrames {
     private MessageFrames() {}
 
@@ -55,7 +55,7 @@ final class MessageFrames {
         }
     }
 
-    /** Reads one message from the beginning of something longer. */
+    /** Decodes a single message from the start of a longer body. */
     static final class HeadDecoder extends FrameDecoder {
         private final Codec<Message> codec;
         private final List<Message> decoded = new ArrayList<>(1);
@@ -66,7 +66,7 @@ final class MessageFrames {
             this.codec = codec;
         }
 
-        /** Takes bytes up to the end of the message; {@code null} if that has not come. */
+        /** Consumes bytes up to the end of the message, and returns it, or {@code null} if it is still incomplete. */
         @Nullable
         Message decode(ByteBuf in) throws CodecException {
             decode(in, decoded);

@@ -14,8 +14,8 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * A message that is posted. A snapshot may come within it, with its data: that is stored durably before the message is
- * handed in. Only a snapshot may be longer than a frame, and only one such at a time is kept in memory.
+ * Receives one message that a peer sent by POST. An embedded snapshot is stored durably before the message is
+ * delivered. Only snapshot messages may exceed the frame size, and only one such message is held in memory at a time.
  */
 final class MessagePost implements Exchange {
     private static final int LEAST_BUFFER_BYTES = 1 << 10;
@@ -67,7 +67,10 @@ final class MessagePost implements Exchange {
         bodyBytes += length;
     }
 
-    /** Takes the place of the one long message, which every version of etcd begins with its type. */
+    /**
+     * Checks that an oversized message is a snapshot, and reserves the single slot for it. Every etcd version encodes
+     * the message type first.
+     */
     private boolean mayBeLong(long total) {
         if (body[0] != TYPE_TAG || body[1] != MessageType.INSTALL_SNAPSHOT.ordinal()) {
             tooLong(total);
@@ -131,7 +134,7 @@ final class MessagePost implements Exchange {
             sink.data().write(snapshot.data().array());
             sink.commit();
             int bytes = snapshot.data().length();
-            // The data is stored: the node gets the rest.
+            // The snapshot's data is stored, so pass only its metadata to the node.
             Message.InstallSnapshot stored = new Message.InstallSnapshot(
                     message.from(), message.to(), message.term(), Snapshot.of(snapshot.metadata()));
             next = () -> sender.handIn(stored, taken -> context.config.listener.snapshotReceived(taken.from(), bytes));

@@ -2,10 +2,10 @@ package dev.coracle.transport.http;
 
 import io.netty.util.concurrent.Future;
 
-/** What becomes of what Netty does later. */
+/** A helper for deliberately ignoring Netty's futures. */
 final class Outcomes {
     private Outcomes() {}
 
-    /** It does not matter here: what fails closes the connection, and that is noticed. */
+    /** Ignores a future. A failure closes the connection, which is handled elsewhere. */
     static void ignore(Future<?> outcome) {}
 }

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A snapshot on its way to a peer, posted on a connection of its own: nothing waits behind it. It is read from the store
- * as the connection takes it, on the threads that may wait for a disk; the rest happens on the event loop.
+ * Sends one snapshot to a peer by POST, on its own connection so that it delays no other message. The data is read on
+ * the disk threads as fast as the connection accepts it, and everything else runs on the event loop.
  */
 final class OutgoingSnapshot {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
@@ -37,7 +37,7 @@ final class OutgoingSnapshot {
         this.link = link;
         this.context = link.context;
         this.address = address;
-        // The data comes from the store.
+        // Strip any data from the message, because the data is read from the snapshot store.
         this.message = new Message.InstallSnapshot(
                 message.from(),
                 message.to(),
@@ -87,7 +87,7 @@ final class OutgoingSnapshot {
         });
     }
 
-    /** Breaks it off. */
+    /** Aborts the transfer. */
     void cancel(String reason) {
         if (sending != null) {
             sending.close();

@@ -4,18 +4,18 @@ import dev.coracle.node.transport.HostPort;
 import java.util.Locale;
 
 /**
- * Where a node is to be found: {@code http://host:port}, {@code https://host:port}, or {@code host:port} without a
- * scheme. An IPv6 address stands in brackets.
+ * Parses a peer's address: {@code http://host:port}, {@code https://host:port} or {@code host:port}. An IPv6 address is
+ * enclosed in brackets.
  */
 final class PeerAddress {
     private PeerAddress() {}
 
     /**
-     * Reads an address.
+     * Parses an address.
      *
-     * @param tls whether this node speaks TLS, which a scheme must agree with
-     * @param field what the address is, for the complaint
-     * @throws IllegalArgumentException if it is none
+     * @param tls whether this node uses TLS, which the address's scheme must match
+     * @param field the name of the setting, for the error message
+     * @throws IllegalArgumentException if the address is invalid
      */
     static HostPort parse(String text, boolean tls, String field) {
         int scheme = text.indexOf("://");

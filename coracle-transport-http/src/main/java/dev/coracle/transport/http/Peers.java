@@ -9,11 +9,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The other nodes: members, strangers that told where they are, and those that were removed. Any thread may ask. */
+/**
+ * The registry of other nodes: members, unknown nodes that advertised their address, and removed nodes. It may be
+ * queried from any thread.
+ */
 final class Peers {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
 
-    /** How many removed nodes are remembered; the one longest removed is forgotten first. */
+    /** The maximum number of removed nodes to remember. The oldest is forgotten first. */
     private static final int MOST_REMOVED = 10_000;
 
     private static final int MOST_STRANGERS = 16;
@@ -43,13 +46,13 @@ final class Peers {
         return removed.containsKey(id);
     }
 
-    /** On the event loop. */
+    /** Checks whether a node is a cluster member. Called on the event loop. */
     boolean isMember(long id) {
         Link link = links.get(id);
         return link != null && link.isMember();
     }
 
-    /** A node is a member, maybe again. */
+    /** Registers a node as a member, even if it was removed earlier. */
     void add(long id, HostPort address) {
         removed.remove(id);
         Link link = links.computeIfAbsent(id, peer -> new Link(context, peer));
@@ -65,10 +68,10 @@ final class Peers {
     }
 
     /**
-     * Somebody who is no member yet may need answers: a node that is being added, while this one has not heard of it. On
-     * the event loop.
+     * Registers an unknown node so that it can receive replies. It may be a new member that this node has not heard of
+     * yet. Called on the event loop.
      *
-     * @param urls where it says that it is, separated by commas
+     * @param urls the node's advertised URLs, separated by commas
      */
     void addStranger(long id, @Nullable String urls) {
         if (urls == null || id == 0 || id == context.config.id || isRemoved(id) || links.containsKey(id)) {
@@ -92,12 +95,12 @@ final class Peers {
         }
     }
 
-    /** On the event loop. */
+    /** Closes the links to all peers. Called on the event loop. */
     void closeAll() {
         links.values().forEach(link -> link.close("this node is closing"));
     }
 
-    /** Breaks off the snapshots that are being sent. Called on the event loop. */
+    /** Aborts all outgoing snapshot transfers. Called on the event loop. */
     void cancelSnapshots(String reason) {
         links.values().forEach(link -> link.cancelSnapshot(reason));
     }

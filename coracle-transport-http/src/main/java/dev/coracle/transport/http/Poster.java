@@ -14,13 +14,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Posts single messages to a peer that has not opened the stream for them: one after the other on one connection, which
- * keeps their order. A message that fails is lost.
+ * Sends messages by POST to a peer that has not opened a stream for them. They are sent sequentially on one connection,
+ * which preserves their order. A failed message is dropped.
  */
 final class Poster {
     private static final String CONTENT_TYPE = "application/protobuf";
 
-    /** A connection that nobody has used for so long may be about to be closed at the other end: etcd waits 5 s. */
+    /** The idle time after which a connection is not reused, because etcd closes idle connections after 5 seconds. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Link link;
@@ -44,7 +44,7 @@ final class Poster {
         }
     }
 
-    /** Sends the next message, unless one is under way. */
+    /** Sends the next queued message, unless one is in flight. */
     void pump() {
         if (queue.isEmpty()) {
             return;
@@ -62,7 +62,7 @@ final class Poster {
         }
     }
 
-    /** Breaks off, and drops what waits. */
+    /** Closes the connection, and drops all queued messages. */
     void disconnect() {
         if (current != null) {
             current.abandon();
@@ -199,8 +199,8 @@ final class Poster {
                 return;
             }
             if (lost != null && sentBefore > 0 && answer == null) {
-                // The peer may have closed it as idle while the message was leaving; that it may come twice does no
-                // harm.
+                // Resend, because the peer may have closed the idle connection just as the message left. A duplicate is
+                // harmless.
                 queue.addFirst(lost);
                 pump();
                 return;

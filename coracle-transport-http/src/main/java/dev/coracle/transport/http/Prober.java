@@ -12,7 +12,7 @@ import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Asks a peer now and then whether it is there, only to tell how long it takes. */
+/** Periodically probes a peer to measure the round-trip time. */
 final class Prober {
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(4);
     private static final int OK = 200;
@@ -56,7 +56,10 @@ final class Prober {
     }
 
     private final class Probe extends ClientConnection {
-        /** Ends this probe. What is left until then tells the time, on the event loop's own clock. */
+        /**
+         * The timer for the next probe, which also ends this one. Its remaining delay serves as a clock for measuring
+         * the round trip.
+         */
         private final ScheduledFuture<?> nextProbe;
 
         private long leftWhenSentNanos;

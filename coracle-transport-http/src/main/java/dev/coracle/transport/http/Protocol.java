@@ -5,7 +5,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** What both sides of the protocol have in common: names, versions, how ids are written. */
+/** The paths, headers, versions and ID format of the rafthttp protocol, shared by client and server. */
 final class Protocol {
     static final String POST_PATH = "/raft";
     static final String SNAPSHOT_PATH = "/raft/snapshot";
@@ -25,12 +25,15 @@ final class Protocol {
     static final String UNKNOWN_SENDER = "error sender not found";
     static final String REMOVED_MEMBER = "removed member";
 
-    /** What we present: the newest version that every Go node takes, and the oldest one that we take. */
+    /**
+     * The etcd version that this node claims, which is the newest that every Go node accepts, and below it the oldest
+     * version that this node accepts.
+     */
     static final String VERSION = "3.5.0";
 
     static final String LEAST_VERSION = "3.0.0";
 
-    /** A version that is not told. */
+    /** The version assumed for a peer that sends none. */
     private static final Version UNKNOWN = new Version(2, 0);
 
     private static final Pattern THREE_NUMBERS = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})\\.\\d{1,9}([-+].*)?");
@@ -38,7 +41,7 @@ final class Protocol {
 
     private Protocol() {}
 
-    /** Only the first two numbers count. */
+    /** An etcd version. Only the major and minor numbers are compared. */
     private record Version(int major, int minor) {
         static @Nullable Version of(@Nullable String text) {
             if (text == null) {
@@ -55,17 +58,17 @@ final class Protocol {
         }
     }
 
-    /** How ids are written: no leading zeros, lower case. */
+    /** Formats an ID as lowercase hexadecimal without leading zeros. */
     static String hex(long id) {
         return Long.toHexString(id);
     }
 
-    /** Reads an id; {@code null} if it is none. */
+    /** Parses a hexadecimal ID, or returns {@code null} if it is invalid. */
     static @Nullable Long parseHex(@Nullable String text) {
         return text != null && HEX.matcher(text).matches() ? Long.parseUnsignedLong(text, 16) : null;
     }
 
-    /** Tells whether a caller and this node may talk, as far as their versions go. */
+    /** Checks whether the version headers of a request are compatible with this node. */
     static boolean fitsCaller(HttpHeaders request) {
         Version caller = Version.of(request.get(SERVER_VERSION));
         Version least = Version.of(request.get(MIN_CLUSTER_VERSION));
@@ -75,7 +78,7 @@ final class Protocol {
                 && !known(VERSION).isBelow(least);
     }
 
-    /** Tells whether the version that a node answers with is one whose streams this one reads. */
+    /** Checks whether this node can read the streams of a peer that responded with the given version. */
     static boolean fitsAnswerer(@Nullable String version) {
         Version answerer = Version.of(version);
         return answerer != null && !answerer.isBelow(known(LEAST_VERSION));

@@ -2,5 +2,5 @@ package dev.coracle.transport.http;
 
 import dev.coracle.raft.Message;
 
-/** A message that waits, with the size of its bytes. */
+/** A queued message and its encoded size. */
 record Queued(Message message, int sizeBytes) {}

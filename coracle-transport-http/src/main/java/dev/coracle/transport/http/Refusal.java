@@ -1,17 +1,17 @@
 package dev.coracle.transport.http;
 
-/** Why a peer does not talk to this node. */
+/** The reason why a peer has refused this node. */
 public enum Refusal {
-    /** Their versions do not fit. */
+    /** The two nodes have incompatible protocol versions. */
     VERSION,
-    /** They belong to different clusters. */
+    /** The two nodes belong to different clusters. */
     CLUSTER,
-    /** This node took the peer for another one: an address is wrong. */
+    /** This node expected a peer with a different ID at that address. */
     RECEIVER,
-    /** The peer does not know this node: not yet, or not any more. */
+    /** The peer does not know this node, either not yet or not anymore. */
     UNKNOWN_SENDER,
-    /** The peer says that this node was removed for good. */
+    /** The peer reports that this node has been permanently removed from the cluster. */
     REMOVED,
-    /** The peer answered something else. */
+    /** The peer refused this node for a reason that no other constant covers. */
     OTHER
 }

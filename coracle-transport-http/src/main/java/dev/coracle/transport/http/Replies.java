@@ -16,9 +16,12 @@ import java.time.format.DateTimeFormatterBuilder;
 import java.time.temporal.ChronoField;
 import java.util.Locale;
 
-/** Answers, in the bytes that Go's server gives them: its headers come sorted, the date and the length behind them. */
+/**
+ * Creates HTTP responses that are byte-for-byte like those of Go's server: sorted headers, followed by the date and the
+ * length.
+ */
 final class Replies {
-    /** Which of the protocol's headers an answer carries. */
+    /** Which of the protocol's identifying headers a response includes. */
     enum Signature {
         NONE,
         CLUSTER,
@@ -27,12 +30,12 @@ final class Replies {
 
     private static final String TEXT = "text/plain; charset=utf-8";
 
-    /** RFC 9110 §5.6.7. */
+    /** The format of the HTTP Date header (RFC 9110 §5.6.7). */
     private static final DateTimeFormatter DATE = DateTimeFormatter.ofPattern(
                     "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ROOT)
             .withZone(ZoneOffset.UTC);
 
-    /** Go cuts the zeros at the end of a fraction. */
+    /** The timestamp format of a probe response. Like Go's, it omits trailing zeros of the fraction. */
     private static final DateTimeFormatter NOW = new DateTimeFormatterBuilder()
             .appendPattern("uuuu-MM-dd'T'HH:mm:ss")
             .appendFraction(ChronoField.NANO_OF_SECOND, 0, 9, true)
@@ -50,7 +53,7 @@ final class Replies {
         this.clock = clock;
     }
 
-    /** The head of a stream. */
+    /** Returns the response that starts a stream. */
     HttpResponse stream() {
         HttpResponse response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
         sign(response.headers(), Signature.CLUSTER_AND_VERSION);
@@ -58,7 +61,7 @@ final class Replies {
         return response;
     }
 
-    /** It was done. */
+    /** Returns the empty response for a successful POST. */
     FullHttpResponse done() {
         FullHttpResponse response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.NO_CONTENT);
         sign(response.headers(), Signature.CLUSTER);
@@ -66,7 +69,7 @@ final class Replies {
         return response;
     }
 
-    /** A status with a line of text. */
+    /** Returns an error response with a one-line message. */
     FullHttpResponse error(HttpResponseStatus status, String text, Signature signature) {
         FullHttpResponse response = withBody(status, text + "\n");
         HttpHeaders headers = response.headers();
@@ -76,7 +79,7 @@ final class Replies {
         return response;
     }
 
-    /** The method is not the one that the path takes. */
+    /** Returns the response for an HTTP method that the path does not support. */
     FullHttpResponse wrongMethod(String allowed) {
         FullHttpResponse response = withBody(HttpResponseStatus.METHOD_NOT_ALLOWED, "Method Not Allowed\n");
         HttpHeaders headers = response.headers();
@@ -85,7 +88,7 @@ final class Replies {
         return response;
     }
 
-    /** The answer to a probe. */
+    /** Returns the response to a health probe. */
     FullHttpResponse probed() {
         FullHttpResponse response =
                 withBody(HttpResponseStatus.OK, "{\"OK\":true,\"Now\":\"" + NOW.format(clock.instant()) + "\"}\n");

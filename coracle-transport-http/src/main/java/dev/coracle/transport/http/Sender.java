@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Who posts, and how his messages are handed in. */
+/** The sender of a POST request. This class validates the sender's messages and delivers them to the node. */
 final class Sender {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
 
@@ -33,7 +33,7 @@ final class Sender {
         urls = headers.get(Protocol.PEER_URLS);
     }
 
-    /** What is wrong with a message of his, or {@code null}. */
+    /** Returns the reason why a message from this sender is invalid, or {@code null} if it is valid. */
     @Nullable
     String fault(Message message) {
         long from = message.from();
@@ -58,9 +58,10 @@ final class Sender {
     }
 
     /**
-     * Offers a message until there is room, or until the sender has lost patience, and answers.
+     * Delivers a message to the node, retrying while its queue is full until the sender would time out, and then
+     * responds.
      *
-     * @param onTaken called before the answer
+     * @param onTaken called when the node has accepted the message, before the response is sent
      */
     void handIn(Message message, Consumer<Message> onTaken) {
         handIn(message, onTaken, context.config.silenceTimeout.toNanos() / RETRY_NANOS);
@@ -70,7 +71,8 @@ final class Sender {
         try {
             if (!connection.isOpen()) {
                 if (message instanceof Message.InstallSnapshot) {
-                    // Its data is stored, and only the node can record or delete that.
+                    // Deliver the snapshot anyway, because its data is already stored and only the node can record or
+                    // delete it.
                     context.offer(message);
                 }
                 return;

@@ -26,13 +26,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection that somebody opened to this node. Requests are taken one after the other; the next one is not read
- * before the one at hand is answered, nor more of a body than is asked for. Everything happens on the event loop.
+ * An incoming HTTP connection. Requests are handled sequentially: the next one is read only after the current one has a
+ * response, and a body is read only on demand. All methods run on the event loop.
  */
 final class ServerConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
 
-    /** How long a connection may be idle between two requests; etcd has the same limit for a request. */
+    /** How long a connection may be idle between requests. etcd has the same limit for a request. */
     private static final Duration IDLE = Duration.ofMinutes(5);
 
     private final TransportContext context;
@@ -40,21 +40,21 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     final ConnectionLimit.Place place;
 
-    /** What the request at hand is for; {@code null} before one, and once it is answered. */
+    /** The handler of the current request, or {@code null} before a request and after its response. */
     private @Nullable Exchange exchange;
 
-    /** The answer to the request at hand. */
+    /** The write of the current request's response, or {@code null} if there is no response yet. */
     private @Nullable ChannelFuture answer;
 
     private boolean requestEnded;
     private boolean staysOpen;
 
-    /** What the connection has become, if it was asked for a stream. */
+    /** The stream that this connection carries, or {@code null} if none was requested. */
     private @Nullable StreamWriter stream;
 
     private @Nullable Future<?> deadline;
 
-    /** Whether something was asked for and has not come. */
+    /** Whether a read has been requested and has not delivered anything yet. */
     private boolean wanting;
 
     ServerConnection(TransportContext context, HttpServer server, Channel channel, ConnectionLimit.Place place) {
@@ -64,7 +64,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         this.place = place;
     }
 
-    /** Where it comes from. */
+    /** Returns the peer's address and TLS session. */
     Connection connection() {
         SslHandler tls = channel.pipeline().get(SslHandler.class);
         return new Connection(
@@ -75,7 +75,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         return channel.isActive();
     }
 
-    /** Reads on; the connection is closed if nothing comes for so long. */
+    /** Reads more input, and closes the connection if none arrives within the given time. */
     void more(Duration limit) {
         closeAfter(limit);
         read();
@@ -96,7 +96,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         channel.read();
     }
 
-    /** Reads on. */
+    /** Reads more input, with the default timeout. */
     void more() {
         more(context.config.silenceTimeout);
     }
@@ -108,7 +108,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Answers the request at hand. */
+    /** Sends the response to the current request. */
     void answer(FullHttpResponse response) {
         if (answer != null || !isOpen()) {
             response.release();
@@ -122,30 +122,31 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         if (requestEnded) {
             nextRequest();
         } else {
-            // The rest is read and forgotten: were it left there, the system could lose the answer with it.
+            // Read and discard the rest of the request. Unread input could make the operating system discard the
+            // response.
             more();
         }
     }
 
-    /** Answers with a status and a text, and the headers of posts. */
+    /** Sends an error response with the given status and message, and the cluster ID header. */
     void refuse(HttpResponseStatus status, String text) {
         answer(context.replies.error(status, text, Signature.CLUSTER));
     }
 
-    /** Answers that the node failed on it, and closes the connection as Go does. */
+    /** Sends an internal server error, and closes the connection as Go does. */
     void fail(String text) {
         staysOpen = false;
         refuse(HttpResponseStatus.INTERNAL_SERVER_ERROR, text);
     }
 
-    /** Answers with an endless stream. */
+    /** Responds with an unbounded stream of messages. */
     void stream(StreamWriter writer) {
         exchange = null;
         if (isOpen()) {
             answer = channel.writeAndFlush(context.replies.stream());
             stream = writer;
             writer.attach(channel);
-            // Nothing is expected but the end.
+            // Keep reading only to detect when the peer closes the connection.
             read();
         }
     }
@@ -154,7 +155,8 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         ChannelFuture last = answer;
         answer = null;
         if (last != null) {
-            // The next request waits for this answer to leave: a caller that does not read must not pile answers up.
+            // Read the next request only after this response has been written, so that responses cannot pile up for a
+            // caller that does not read.
             closeAfter(IDLE);
             ignore(last.addListener(written -> {
                 if (staysOpen && written.isSuccess()) {
@@ -192,7 +194,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         if (wanting) {
-            // What was read held no whole part of a request.
+            // Read again, because the input did not contain a complete part of a request.
             channel.read();
         }
     }
@@ -216,7 +218,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Once the request is answered. The deadline is not put off by what comes. */
+    /** Discards body data that arrives after the response was sent. It does not extend the deadline. */
     private void onSurplus(boolean last) {
         if (last) {
             requestEnded = true;

@@ -11,31 +11,31 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * The bytes of a message that has a snapshot with its data within it, without the data: what stands before and behind it.
- * The data can then be sent as it is read.
+ * The encoded bytes before and after the data in a message with an embedded snapshot. They let the data be streamed as
+ * it is read.
  */
 record SnapshotMessage(byte[] before, byte[] after) {
     private static final int SNAPSHOT_TAG = 9 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
     private static final int DATA_FIELD = 1;
 
-    /** More than what a message needs beside the data. */
+    /** An upper bound on the size of a snapshot message without its data. */
     private static final int OVERHEAD_BYTES = 1 << 20;
 
-    /** Whether a message can have so much data. */
+    /** Checks whether snapshot data of the given size fits into one message. */
     static boolean holds(long dataBytes) {
         return dataBytes <= Integer.MAX_VALUE - OVERHEAD_BYTES;
     }
 
     /**
-     * Splits a message.
+     * Encodes a message, and splits it at the position of the snapshot's data.
      *
-     * @param message with a snapshot without data
+     * @param message a message whose snapshot has no data
      * @param dataBytes the size of the data
      */
     static SnapshotMessage of(Codec<Message> codec, Message.InstallSnapshot message, int dataBytes) {
         byte[] encoded = codec.encode(message);
         if (dataBytes == 0) {
-            // Nothing may leave before the end of the data has been seen, where damage shows.
+            // Send nothing before the end of the data has been read, because damage is detected only there.
             return new SnapshotMessage(new byte[0], encoded);
         }
         try {
@@ -62,7 +62,7 @@ record SnapshotMessage(byte[] before, byte[] after) {
         }
     }
 
-    /** The size of the message with the data. */
+    /** Returns the total size of the message, including data of the given size. */
     long sizeBytes(long dataBytes) {
         return before.length + dataBytes + after.length;
     }

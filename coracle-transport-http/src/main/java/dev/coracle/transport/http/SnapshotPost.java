@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A snapshot that is posted: its message in a frame, then its data to the end of the request. The data is written as it
- * comes, on the threads that may wait for a disk, and no more is read meanwhile. When all of it is durable the message is
- * handed in, and only then is the sender told.
+ * Receives a snapshot by POST: a framed message, followed by the data until the end of the request. The data is written
+ * on the disk threads as it arrives, and reading pauses meanwhile. Once the data is durable, the message is delivered,
+ * and only then does the sender get a response.
  */
 final class SnapshotPost implements Exchange {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
@@ -89,7 +89,10 @@ final class SnapshotPost implements Exchange {
         connection.refuse(HttpResponseStatus.BAD_REQUEST, "failed to decode raft message (" + why + ")");
     }
 
-    /** On a thread that may wait. There is one task at a time, and what they share is theirs. */
+    /**
+     * Writes a chunk of the snapshot, on a disk thread. Only one such task runs at a time, so their shared state needs
+     * no lock.
+     */
     private void write(Message.InstallSnapshot message, byte[] data, boolean last) {
         Runnable next;
         boolean committed = false;
@@ -136,7 +139,7 @@ final class SnapshotPost implements Exchange {
     }
 
     private void handIn(Message.InstallSnapshot message) {
-        // The data was stored beside the message, whatever the sender left in it.
+        // Drop any data that the sender embedded in the message, because the real data was stored separately.
         Message.InstallSnapshot stored = new Message.InstallSnapshot(
                 message.from(),
                 message.to(),

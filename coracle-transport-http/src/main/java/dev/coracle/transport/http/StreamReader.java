@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One of the two streams on which a peer's messages come: asked for again whenever it is lost. While the node's queue is
- * full no more is read, and TCP holds up the sender; nothing is dropped as long as the connection lasts.
+ * Reads one of the two streams on which a peer's messages arrive, and requests it again whenever it is lost. While the
+ * node's queue is full, reading pauses and TCP slows the sender down, so no message is dropped while the connection
+ * lasts.
  */
 final class StreamReader {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
@@ -42,7 +43,7 @@ final class StreamReader {
         troubles = new TroubleLog("stream " + type.path + " from " + link.name());
     }
 
-    /** Asks for the stream, unless that has begun. */
+    /** Requests the stream, unless an attempt is already in progress or scheduled. */
     void start() {
         HostPort address = link.address();
         if (current == null && nextAttempt == null && address != null) {
@@ -82,7 +83,7 @@ final class StreamReader {
                 context.config.redialInterval.toNanos());
     }
 
-    /** One connection. */
+    /** One attempt to open and read the stream. */
     private final class Attempt extends ClientConnection {
         final Watchdog watchdog;
         private final FrameDecoder decoder =
@@ -90,7 +91,7 @@ final class StreamReader {
         private @Nullable Answer refusal;
         private boolean streaming;
 
-        /** What has arrived and was not taken yet. */
+        /** The received messages that the node has not accepted yet. */
         private List<Message> pending = new ArrayList<>();
 
         private int position;
@@ -108,7 +109,7 @@ final class StreamReader {
 
         private void onSilent(String trouble) {
             if (streaming && type == StreamType.MESSAGES) {
-                // Nobody may be at the other end of its streams from here either: what went there last may be lost.
+                // The outgoing streams to this peer may be dead too, so treat the latest messages as lost.
                 link.drop();
             }
             end(trouble);
@@ -159,9 +160,9 @@ final class StreamReader {
         }
 
         /**
-         * Looks at the messages from {@code first} on.
+         * Validates the received messages from position {@code first} on, and removes those that must be ignored.
          *
-         * @throws CodecException if one names somebody whom the stream does not stand for; those before it are kept
+         * @throws CodecException if a message's sender or receiver does not match the stream; earlier messages are kept
          */
         private void keepSound(int first) throws CodecException {
             int kept = first;
@@ -171,7 +172,8 @@ final class StreamReader {
                 if (fault == null) {
                     pending.set(kept++, message);
                 } else if (TransportContext.isPassedOn(message.type())) {
-                    // Its author does not speak for himself here, and everybody repeats what still matters.
+                    // Drop a message forwarded for a third node, whose identity cannot be verified. Its sender will
+                    // retry if necessary.
                     LOG.debug(
                             "dropping a {} that {} passes on: {}",
                             message.type().etcdName(),
@@ -212,7 +214,7 @@ final class StreamReader {
                 pause();
                 return;
             }
-            // The node may keep what it was given.
+            // Use a new list, because the node may keep the one that it was given.
             pending = new ArrayList<>();
             position = 0;
             if (afterDelivery != null) {

@@ -2,14 +2,14 @@ package dev.coracle.transport.http;
 
 import dev.coracle.codec.EtcdCodec;
 
-/** The two streams between two nodes, in each direction. */
+/** The two kinds of stream that connect two nodes in each direction. */
 enum StreamType {
-    /** Appends, in their own short frames. */
+    /** The stream for append messages, which uses a compact frame format. */
     APPENDS("msgapp"),
-    /** Everything. */
+    /** The stream that can carry any message. */
     MESSAGES("message");
 
-    /** What stands for it in a path. */
+    /** The name of this stream type in a request's path. */
     final String path;
 
     StreamType(String path) {

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One of the two streams on which messages go to a peer, as long as the peer has asked for it. Whatever waits when the
- * connection has room leaves together. When it is lost, so is what waits.
+ * Writes one of the two streams on which messages go to a peer, while the peer has it open. Queued messages are sent as
+ * one batch when the connection is writable, and are dropped if the connection is lost.
  */
 final class StreamWriter {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
@@ -38,12 +38,15 @@ final class StreamWriter {
         this.type = type;
     }
 
-    /** Any thread may call; only on the event loop it stays true. */
+    /**
+     * Checks whether the peer has this stream open. May be called from any thread, but the result is stable only on the
+     * event loop.
+     */
     boolean isAttached() {
         return current != null;
     }
 
-    /** The peer has asked for it. An older connection is a leftover of one that broke. */
+    /** Starts streaming on a connection that the peer has opened, and closes any earlier connection as stale. */
     void attach(Channel channel) {
         Attached older = current;
         if (older != null) {
@@ -55,7 +58,7 @@ final class StreamWriter {
         link.activate();
     }
 
-    /** A connection is gone. */
+    /** Handles the closing of a connection. */
     void detached(Channel channel) {
         Attached attached = current;
         if (attached != null && attached.channel.equals(channel)) {
@@ -68,11 +71,11 @@ final class StreamWriter {
         current = null;
         link.deactivate("stream " + type.path + " to it: " + trouble);
         link.dropAll(queue);
-        // What left last may not have arrived.
+        // Report a loss, because the latest messages may not have arrived.
         link.drop();
     }
 
-    /** Ends it in an orderly way, after what the connection takes at once. */
+    /** Closes the stream gracefully, after writing whatever the connection accepts immediately. */
     void finish() {
         Attached attached = current;
         if (attached != null) {
@@ -87,7 +90,7 @@ final class StreamWriter {
         queue.add(queued);
     }
 
-    /** Sends what there is room for. */
+    /** Writes queued messages while the connection is writable. */
     void pump() {
         Attached attached = current;
         if (attached == null || queue.isEmpty()) {
@@ -104,7 +107,8 @@ final class StreamWriter {
 
     private ByteBuf nextBatch(Attached attached) {
         Queued first = queue.remove();
-        // A frame's own bytes are a few, but for an append's entries, whose lengths take more room there.
+        // Allocate a little extra for framing. The buffer may still grow for an append, whose entries have longer
+        // length fields here.
         ByteBuf batch = attached.channel.alloc().buffer(first.sizeBytes() + LEAST_BUFFER_BYTES);
         Queued next = first;
         do {
@@ -116,7 +120,7 @@ final class StreamWriter {
         return batch;
     }
 
-    /** The connection may have room again. */
+    /** Resumes writing when the connection may have become writable. */
     void writabilityChanged(Channel channel) {
         Attached attached = current;
         if (attached != null && attached.channel.equals(channel)) {
@@ -124,7 +128,7 @@ final class StreamWriter {
         }
     }
 
-    /** One connection. */
+    /** The state of the connection that currently carries the stream. */
     private final class Attached {
         final Channel channel;
         final FrameEncoder encoder = type.newEncoder();
@@ -172,7 +176,7 @@ final class StreamWriter {
         void endOrderly() {
             stop();
             ignore(channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT).addListener(ChannelFutureListener.CLOSE));
-            // Whoever reads nothing does not see the end either.
+            // Force the close after a timeout, because a peer that does not read would never see the end of the stream.
             ignore(context.later(() -> ignore(channel.close()), context.config.silenceTimeout.toNanos()));
         }
     }

@@ -18,23 +18,23 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** What the parts of one transport share. */
+/** The configuration, threads and state that all parts of one transport share. */
 final class TransportContext {
     private static final int DISK_THREADS = 2;
 
     final HttpSettings config;
     final Codec<Message> messages = EtcdCodec.INSTANCE.messages();
 
-    /** The one thread of all connections; what belongs to it needs no locks. */
+    /** The single thread that handles all connections. State confined to it needs no locks. */
     final EventLoop loop;
 
-    /** For those who wait for a disk. */
+    /** The threads for tasks that block on disk I/O. */
     final ThreadPoolExecutor diskExecutor = DaemonThreads.pool("coracle-http-disk", DISK_THREADS);
 
     final ConnectionLimit connections;
     final Replies replies;
 
-    /** Whether a message longer than a frame is arriving. The event loop's. */
+    /** Whether a message larger than a frame is being received. Used only by the event loop. */
     boolean longMessage;
 
     private int incomingSnapshots;
@@ -65,13 +65,16 @@ final class TransportContext {
         return closed;
     }
 
-    /** Hands a message in; false if the node has no room, is not started, or the transport is closed. */
+    /**
+     * Delivers a message to the node. Returns false if the node's queue is full, the node has not started, or the
+     * transport is closed.
+     */
     boolean offer(Message message) {
         Inbound in = inbound;
         return in != null && !closed && in.offer(config.group, message);
     }
 
-    /** Hands messages in that arrived together, and returns how many were taken. */
+    /** Delivers a batch of messages to the node, and returns the number that it accepted. */
     int offer(List<Message> batch) {
         Inbound in = inbound;
         return in == null || closed ? 0 : in.offer(config.group, batch);
@@ -91,7 +94,7 @@ final class TransportContext {
         }
     }
 
-    /** Takes a place for a snapshot that arrives; false if there is none. On the event loop. */
+    /** Reserves a slot for an incoming snapshot, and returns false if none is free. Called on the event loop. */
     boolean beginSnapshot() {
         if (incomingSnapshots == config.maxIncomingSnapshots) {
             return false;
@@ -100,12 +103,12 @@ final class TransportContext {
         return true;
     }
 
-    /** Gives the place back. On the event loop. */
+    /** Releases the slot of an incoming snapshot. Called on the event loop. */
     void endSnapshot() {
         incomingSnapshots--;
     }
 
-    /** Runs a task on the event loop, soon. Once the loop has ended the caller runs it: nobody else is left. */
+    /** Runs a task on the event loop, or on the calling thread if the loop has shut down. */
     void run(Runnable task) {
         try {
             loop.execute(task);
@@ -114,12 +117,12 @@ final class TransportContext {
         }
     }
 
-    /** Runs a task on the event loop a little later. */
+    /** Runs a task on the event loop after the given delay. */
     ScheduledFuture<?> later(Runnable task, long delayNanos) {
         return loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
     }
 
-    /** What is wrong with a message that claims to come from {@code sender}, or {@code null}. */
+    /** Returns the reason why a message from the given sender is invalid, or {@code null} if it is valid. */
     @Nullable
     String fault(Message message, long sender) {
         if (message.type().isLocal()) {
@@ -135,14 +138,14 @@ final class TransportContext {
     }
 
     /**
-     * Whether Go nodes pass a message on in the name of the node that it came from: what a follower sends to its leader
-     * may be a proposal of a third one.
+     * Checks whether Go nodes forward messages of this type with the original sender's ID, as a follower does with a
+     * third node's proposal.
      */
     static boolean isPassedOn(MessageType type) {
         return type == MessageType.PROPOSE || type == MessageType.READ_INDEX || type == MessageType.TRANSFER_LEADER;
     }
 
-    /** Ends the threads. What still runs breaks off. */
+    /** Stops the transport's threads, aborting any tasks that are still running. */
     void closeThreads(long timeoutMillis) {
         connections.close();
         diskExecutor.shutdown();

@@ -3,46 +3,51 @@ package dev.coracle.transport.http;
 import dev.coracle.node.StorageException;
 
 /**
- * Hears what happens on the network; a place for metrics. Called by the network's thread unless said otherwise: nothing
- * may block.
+ * Receives a transport's network events, for example to record metrics. Unless stated otherwise, the methods are called
+ * on the network thread. They must not block.
  */
 public interface TransportListener {
-    /** Hears nothing. */
+    /** A listener that ignores all events. */
     TransportListener NONE = new TransportListener() {};
 
-    /** A peer is there: a stream was opened, either way, or a message was posted to it. Called once a change. */
+    /** Called when a peer becomes reachable, because a stream was opened in either direction or a POST succeeded. */
     default void active(long peer) {}
 
-    /** Something failed that concerns a peer. Called once a change. */
+    /** Called when a previously reachable peer becomes unreachable. */
     default void inactive(long peer, String reason) {}
 
     /**
-     * A peer refuses this node. Called once a change, not at each attempt; the attempts go on. {@link Refusal#REMOVED}
-     * means that this node is no member any more.
+     * Called when a peer refuses this node. The transport keeps retrying, and calls this method again only if the
+     * outcome changes. {@link Refusal#REMOVED} means that this node is no longer a member.
      */
     default void refused(long peer, Refusal refusal, String text) {}
 
-    /** Bytes of messages were sent to a peer. */
+    /** Called when the given number of message bytes has been sent to a peer. */
     default void sent(long peer, long bytes) {}
 
-    /** Bytes of messages came from a peer. */
+    /** Called when the given number of message bytes has been received from a peer. */
     default void received(long peer, long bytes) {}
 
-    /** Messages to a peer were dropped, or could not be delivered. May be called by the node's loop. */
+    /**
+     * Called when messages to a peer were dropped or could not be delivered. May be called on the node's event loop.
+     */
     default void sendFailed(long peer) {}
 
-    /** What came from a peer broke a rule. */
+    /** Called when data from a peer violated the protocol. */
     default void receiveFailed(long peer) {}
 
-    /** How long a peer took to answer a probe. */
+    /** Called with the round-trip time of a probe to a peer. */
     default void roundTrip(long peer, long nanos) {}
 
-    /** Sending a snapshot has ended. */
+    /** Called when an outgoing snapshot transfer has succeeded or failed. */
     default void snapshotSent(long peer, long bytes, boolean failed) {}
 
-    /** A snapshot was stored and handed in. */
+    /** Called when a snapshot from a peer has been stored and delivered to the node. */
     default void snapshotReceived(long peer, long bytes) {}
 
-    /** A snapshot that was received could not be stored: the store must not be used any more. Any thread may call. */
+    /**
+     * Called when a received snapshot could not be stored. The snapshot store must not be used anymore. May be called
+     * on any thread.
+     */
     default void storageFailed(StorageException failure) {}
 }

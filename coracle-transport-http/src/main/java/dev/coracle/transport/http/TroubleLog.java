@@ -3,7 +3,7 @@ package dev.coracle.transport.http;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs the trouble of something that is tried again and again: once a change, not at each attempt. */
+/** Logs the failures of an operation that is retried constantly, but only when the reason changes. */
 final class TroubleLog {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
 
@@ -23,7 +23,7 @@ final class TroubleLog {
         }
     }
 
-    /** It works: the next trouble is news. */
+    /** Records a success, so that the next failure is logged again. */
     void healthy() {
         last = "";
     }

@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Calls back once nothing has progressed for a while. It looks at a counter a few times within the limit instead of
- * stamping times, so that progress costs next to nothing. The event loop's alone.
+ * Runs a callback when an operation has made no progress for a given time. It polls a flag several times per timeout
+ * instead of recording timestamps, so that reporting progress is cheap. Used only by the event loop.
  */
 final class Watchdog {
     private static final int LOOKS = 4;
@@ -17,19 +17,19 @@ final class Watchdog {
     private boolean progressed;
     private int looksWithoutProgress;
 
-    /** Starts to watch. A stall is noticed at the limit or up to a quarter later. */
+    /** Starts the watchdog. A stall is detected after the timeout, or up to a quarter of it later. */
     Watchdog(EventLoop loop, Duration limit, Runnable onStall) {
         this.onStall = onStall;
         long period = Math.max(1, limit.toNanos() / LOOKS);
         looking = loop.scheduleWithFixedDelay(this::look, period, period, TimeUnit.NANOSECONDS);
     }
 
-    /** Something moved. */
+    /** Records that the operation has made progress. */
     void progressed() {
         progressed = true;
     }
 
-    /** Watches no longer. May be called several times. */
+    /** Stops the watchdog. This method is idempotent. */
     void stop() {
         looking.cancel(false);
     }

@@ -1,9 +1,10 @@
 /**
- * etcd's rafthttp: messages and snapshots between nodes over plain HTTP/1.1, so that our nodes and those of etcd's
- * raftexample can be members of one cluster.
+ * An implementation of etcd's rafthttp protocol, which carries messages and snapshots over HTTP/1.1, so that Coracle
+ * nodes and etcd's raftexample nodes can form one cluster.
  *
- * <p>Whoever wants messages dials: each node asks each other one for two streams, one of appends and one of everything
- * else, and reads them as endless answers. What cannot go by a stream is posted. Without TLS nobody proves who he is.
+ * <p>The receiver opens the connections: each node requests two streams from every peer, one for appends and one for
+ * all other messages, and reads them as unbounded responses. Messages without a stream are sent by POST. Without TLS,
+ * peers are not authenticated.
  */
 @NullMarked
 package dev.coracle.transport.http;
