@@ -93,7 +93,7 @@
     <!-- The number for the first and the last module, beside which nothing else is built. -->
     <coracle.test.forks.alone>2</coracle.test.forks.alone>
     <!-- The number for modules whose tests spend much of their time waiting for timeouts, sockets and disks. -->
-    <coracle.test.forks.waiting>2</coracle.test.forks.waiting>
+    <coracle.test.forks.waiting>1</coracle.test.forks.waiting>
     <!-- The tags of the tests to run and to leave out. The profiles `full`, `long` and `background` choose others. -->
     <coracle.test.groups/>
     <coracle.test.excluded.groups>slow,long</coracle.test.excluded.groups>
@@ -388,11 +388,12 @@
       </properties>
     </profile>
 
-    <!-- The tests that take minutes each: `mvn -Plong verify`. -->
+    <!-- The tests that take minutes each, and the slow tests that depend on the JDK: `mvn -Plong verify`. -->
     <profile>
       <id>long</id>
       <properties>
-        <coracle.test.groups>long</coracle.test.groups>
+        <coracle.test.groups>long | (slow &amp; jdk)</coracle.test.groups>
+        <coracle.test.forks.waiting>2</coracle.test.forks.waiting>
         <coracle.test.jvm>${coracle.test.jvm.long}</coracle.test.jvm>
         <coracle.test.excluded.groups/>
       </properties>

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backups of hosts whose groups are created, deleted and moved meanwhile. */
 @Timeout(120)
+@Tag("slow")
 class BackupDuringChangesTest {
     /** Runs once, when the cut is made and nothing has been fetched. */
     private Runnable afterCut = () -> {};
@@ -148,7 +149,6 @@ class BackupDuringChangesTest {
     }
 
     @Test
-    @Tag("slow")
     void theHoldOfAnAbandonedBackupMakesNoCreationFail() throws Exception {
         RaftHost host = hosts.start(1, hosts.alone(1).type(Scripted.TYPE).requestTimeout(Duration.ofSeconds(6)));
         try (Caller caller = World.real().networks().caller(null)) {
@@ -186,7 +186,6 @@ class BackupDuringChangesTest {
     }
 
     @Test
-    @Tag("slow")
     void itEndsWhileGroupsAreCreatedDeletedAndMovedAllTheTime() throws Exception {
         hosts.startThree(host -> host.type(Scripted.TYPE.replicas(1)).tickInterval(Duration.ofMillis(50)));
         client.pauseMoves().join();

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deployments that change the effects of a command, on real members and hosts. */
 @Timeout(120)
+@Tag("slow")
 class ChangedRulesTest {
     private Hosts hosts;
     private HostClient client;
@@ -95,7 +96,6 @@ class ChangedRulesTest {
     }
 
     @Test
-    @Tag("slow")
     void aNewRuleBeginsAtOneEntryAlsoInAReplayAndARestore() throws Exception {
         hosts.start(1, emittingSince(9, hosts.alone(1).applicationVersion(1)));
         pay(1);
@@ -118,7 +118,6 @@ class ChangedRulesTest {
     }
 
     @Test
-    @Tag("slow")
     void aSilentFounderDelaysTheSwitch() throws Exception {
         List<Member> founders = IntStream.rangeClosed(1, 4)
                 .mapToObj(id -> Member.voter(id, hosts.address(id)))
@@ -141,7 +140,6 @@ class ChangedRulesTest {
     }
 
     @Test
-    @Tag("slow")
     void aLongerTimerDoesNotUndoWhatHasFollowedIt() throws Exception {
         try (var raft = member(1).start()) {
             raft.propose("reserve").join();
@@ -159,7 +157,6 @@ class ChangedRulesTest {
     }
 
     @Test
-    @Tag("slow")
     void expiredKeysGoByThemselves() throws Exception {
         try (var raft = Raft.builder(new Hosts.Sum(), Codec.int64(), Codec.int64())
                 .raftAddress(hosts.address(1))

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Sessions of whole clusters: what is tried again is applied once. */
 @Timeout(120)
+@Tag("slow")
 class ClientSessionTest {
     private static final Duration LONG = Duration.ofSeconds(30);
 
@@ -209,7 +210,6 @@ class ClientSessionTest {
     }
 
     @Test
-    @Tag("slow")
     void aDoubtThatTheDeadlineLeavesIsToldAndCanBeClearedUpLater() throws Exception {
         List<Raft<String, Long, Journal>> rafts = cluster.startListed(Cluster.listed(2));
         rafts.get(0).propose("zero").join();
@@ -226,7 +226,6 @@ class ClientSessionTest {
     }
 
     @Test
-    @Tag("slow")
     void aLeaderThatIsGoneLeavesADoubtToo() throws Exception {
         List<Raft<String, Long, Journal>> rafts = cluster.startListed(Cluster.listed(2));
         rafts.get(0).propose("zero").join();

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Joiners, clients, directories and backups that belong to a cluster of another kind. */
 @Timeout(90)
+@Tag("slow")
 class ClusterKindTest {
     private static final ClusterKind SHOP = ClusterKind.application("shop");
     private static final ClusterKind BILLING = ClusterKind.application("billing");
@@ -120,7 +121,6 @@ class ClusterKindTest {
 
     /** The same list of members gives the same cluster id, so only the kind tells the two clusters apart. */
     @Test
-    @Tag("slow")
     void aBoundClientDoesNotReachAnotherKindAtTheSameAddresses() throws Exception {
         List<Member> two = Cluster.listed(2);
         cluster.startListed(two);

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Groups that come and go on real hosts. The simulation has them under faults. */
 @Timeout(120)
+@Tag("slow")
 class CreateAndDeleteTest {
     private static final GroupType<Long, Long, Hosts.Sum> TENANT = SUM.replicas(3);
 
@@ -110,7 +111,6 @@ class CreateAndDeleteTest {
     }
 
     @Test
-    @Tag("slow")
     void aNameIsNotFreeWhileASilentHostCouldServeIt() throws Exception {
         GroupType<Long, Long, Hosts.Sum> single = SUM.replicas(1);
         hosts.startThree(host -> host.type(single).requestTimeout(Duration.ofSeconds(4)));
@@ -176,7 +176,6 @@ class CreateAndDeleteTest {
     }
 
     @Test
-    @Tag("slow")
     void aFullHostTakesNoMoreAndDeletedGroupsLeaveNothing() throws Exception {
         Queue<WeakReference<Object>> states = new ConcurrentLinkedQueue<>();
         Function<String, Hosts.Sum> machines = group -> {

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * snapshot with pending effects and entries behind it, and the group {@code disk} has checkpoints. Never write it again.
  */
 @Timeout(90)
+@Tag("slow")
 class EffectsFixtureTest {
     static final GroupType<String, Long, Scripted> ON_DISK =
             GroupType.of("disk", group -> new Scripted.OnDisk(), Codec.utf8(), Codec.int64());

@@ -40,6 +40,7 @@ import org.slf4j.LoggerFactory;
 
 /** Members that all start with the same list of founders, on the real network. */
 @Timeout(90)
+@Tag("slow")
 class FoundersTest {
     private final List<String> founders =
             Cluster.freeAddresses(3).stream().sorted().toList();

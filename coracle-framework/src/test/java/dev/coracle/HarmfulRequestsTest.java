@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Requests whose application code hangs or throws on every member that runs it, on real threads. */
 @Timeout(120)
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 class HarmfulRequestsTest {
     private static final long HARMFUL = -1;
 
@@ -112,7 +113,6 @@ class HarmfulRequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void aQueryThatHangsIsRefusedAndThoseBehindItAreRepeated() throws Exception {
         try (RaftClient<Long, Long> client = client(start(3))) {
             CompletableFuture<Long> harmful = client.query(HARMFUL);
@@ -145,7 +145,6 @@ class HarmfulRequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void aSessionCommandWhoseCheckHangsIsNotRelayedThroughTheOthers() throws Exception {
         try (RaftClient<Long, Long> client = client(start(3))) {
             ClientSession<Long, Long> session = client.openSession().join();
@@ -158,7 +157,6 @@ class HarmfulRequestsTest {
         }
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @ValueSource(strings = {"snapshot", "writeTo"})
     void anErrorOfASnapshotCostsThatSnapshot(String step) throws Exception {
@@ -205,7 +203,6 @@ class HarmfulRequestsTest {
         }
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @ValueSource(strings = {"snapshot", "writeTo"})
     void repeatedCallsOfAnOperatorHangOneMemberAtMost(String step) throws Exception {

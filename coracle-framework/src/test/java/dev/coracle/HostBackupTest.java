@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Backups of hosts, and the clusters that are founded from them. */
 @Timeout(120)
+@Tag("slow")
 class HostBackupTest {
     private Hosts hosts;
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Hosts join and leave with all their groups, over real files and the loopback. */
+@Tag("slow")
 class HostMembershipTest {
     private static final int SHARDS = 12;
     private static final List<String> GROUPS =

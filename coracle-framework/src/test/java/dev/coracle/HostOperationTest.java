@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What three real hosts say and allow while one of their groups is in trouble. */
 @Timeout(120)
+@Tag("slow")
 class HostOperationTest {
     private static final GroupType<Long, Long, Hosts.Sum> REVIEW =
             GroupType.of("review", group -> new Hosts.Sum(), Codec.int64(), Codec.int64());
@@ -171,7 +172,6 @@ class HostOperationTest {
 
     /** Its applied index is the snapshot's from the beginning, so nothing else shows that it has no state yet. */
     @Test
-    @Tag("slow")
     void aReplicaIsNotReadyWhileItRestoresTheSnapshotOfItsStart() throws Exception {
         hosts.startThree(host -> host.group("sum", SUM));
         hosts.get(3).replica("sum").orElseThrow().snapshot().join();
@@ -203,7 +203,6 @@ class HostOperationTest {
     }
 
     @Test
-    @Tag("slow")
     void aReplicaThatLackedFileDescriptorsAtItsStartStartsAgain() throws Exception {
         RaftHost host = hosts.start(1, hosts.alone(1).group("sum", SUM));
         host.client("sum", SUM).propose(7L).join();
@@ -231,7 +230,6 @@ class HostOperationTest {
     }
 
     @Test
-    @Tag("slow")
     void aReplicaThatCannotRestoreIsNoCopyOfAStoppedGroup() throws Exception {
         hosts.startThree(host -> host.group("audit", SUM));
         hosts.get(3).replica("audit").orElseThrow().snapshot().join();
@@ -377,7 +375,6 @@ class HostOperationTest {
     }
 
     @Test
-    @Tag("slow")
     void aNewGroupWaitsForAMajorityWithItsTypeAndDelaysNoHost() throws Exception {
         hosts.startThree(HostOperationTest::groups);
         hosts.get(1).close();

@@ -10,12 +10,14 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The client sessions of a host's groups share a part of its heap. */
 @Timeout(90)
+@Tag("slow")
 class HostSessionsTest {
     private static final int RESULT_BYTES = 60_000;
 

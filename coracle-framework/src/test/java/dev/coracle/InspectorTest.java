@@ -25,10 +25,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What {@link Inspector} prints of directories that nodes wrote, and of bare logs. */
+@Tag("slow")
 class InspectorTest {
     private static final Inspector.Format RAW = new Inspector.Format(true, false);
     private static final Inspector.Format JSON = new Inspector.Format(false, true);

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A skipped command stays skipped wherever its log goes, also without the setting. Applying it would stop the member. */
 @Timeout(120)
+@Tag("slow")
 class LastingSkipTest {
     private final ByteArrayOutputStream file = new ByteArrayOutputStream();
     private Hosts hosts;
@@ -90,7 +91,6 @@ class LastingSkipTest {
     }
 
     @Test
-    @Tag("slow")
     void hostsKeepItThroughARestoreAndARecovery() throws Exception {
         GroupType<String, Long, Scripted> type = Scripted.TYPE.replicas(2);
         RaftHost host = hosts.start(1, hosts.alone(1).type(type));

@@ -20,12 +20,14 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Messages between the groups of real hosts. The simulation has them under faults. */
 @Timeout(90)
+@Tag("slow")
 class MessagesTest {
     @TempDir
     Path directory;

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Groups with a number of replicas on real hosts. The simulation has them under faults. */
 @Timeout(120)
+@Tag("slow")
 class PlacementTest {
     private static final int SHARDS = 4;
 
@@ -99,7 +100,6 @@ class PlacementTest {
     }
 
     @Test
-    @Tag("slow")
     void replicasMoveWhileCallbacksAreBlockedAndLeaveNoStateBehind() throws Exception {
         AtomicBoolean blocked = new AtomicBoolean();
         Queue<Runnable> held = new ConcurrentLinkedQueue<>();
@@ -139,7 +139,6 @@ class PlacementTest {
     }
 
     @Test
-    @Tag("slow")
     void anOperatorPausesTheMovesAndMovesAReplica() throws Exception {
         hosts.startThree(PlacementTest::declare);
         client.pauseMoves().join();
@@ -164,7 +163,6 @@ class PlacementTest {
     }
 
     @Test
-    @Tag("slow")
     void aHostBacksUpGroupsThatItLacksAndTheRestoredOneGrows() throws Exception {
         hosts.startThree(PlacementTest::declare);
         join(4);
@@ -189,7 +187,6 @@ class PlacementTest {
     }
 
     @Test
-    @Tag("slow")
     void aGroupServesANewClientWithoutAMajorityOfTheHostsAndASilentOneIsNotForgotten() throws Exception {
         hosts.startThree(host -> host.shards("sums", SUM.replicas(1), 3));
         awaitShares(1, 1, 1);
@@ -214,7 +211,6 @@ class PlacementTest {
     }
 
     @Test
-    @Tag("slow")
     void aPromotionEndsARemovalThatWaits() throws Exception {
         hosts.startThree(host -> host.shards("sums", SUM.replicas(1), 3));
         awaitShares(1, 1, 1);
@@ -239,7 +235,6 @@ class PlacementTest {
     }
 
     @Test
-    @Tag("slow")
     void aGroupThatBeginsDuringAnUpgradeSurvivesTheLossOfOneDisk() throws Exception {
         GroupType<Long, Long, Hosts.Sum> late = GroupType.<Long, Long, Hosts.Sum>of(
                         "late", group -> new Hosts.Sum(), Codec.int64(), Codec.int64())

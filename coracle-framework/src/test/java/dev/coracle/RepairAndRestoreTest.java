@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Repairs, recoveries and restores of single groups while their hosts run. */
 @Timeout(120)
+@Tag("slow")
 class RepairAndRestoreTest {
     private final Set<Integer> damaged = ConcurrentHashMap.newKeySet();
     private Hosts hosts;
@@ -240,7 +241,6 @@ class RepairAndRestoreTest {
     }
 
     @Test
-    @Tag("slow")
     void theDirectoriesOfSeveralHostsMakeOneBackupForAnEmptyCluster() throws Exception {
         hosts.startThree(host -> host.shards("s", SUM.replicas(1), 3));
         IntStream.range(0, 3).forEach(shard -> add("s/" + shard, shard + 1));

@@ -21,6 +21,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The ids of events across restores, from a machine whose clock is behind. */
 @Timeout(120)
+@Tag("slow")
 class RestoredEventsTest {
     private final ByteArrayOutputStream file = new ByteArrayOutputStream();
     private final BlockingQueue<Event<String>> events = new LinkedBlockingQueue<>();

@@ -29,6 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /** The API and the starts of a host that is alone in its cluster. */
 @Timeout(90)
+@Tag("slow")
 class SingleHostTest {
     private Hosts hosts;
 

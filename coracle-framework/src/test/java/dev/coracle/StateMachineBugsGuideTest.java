@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Follows the guide out of an {@code apply} that throws. */
 @Timeout(120)
+@Tag("slow")
 class StateMachineBugsGuideTest {
     private static final String PAGE = "docs/guide/state-machine-bugs.md";
 
@@ -90,7 +91,6 @@ class StateMachineBugsGuideTest {
     }
 
     @Test
-    @Tag("slow")
     void aFixedVersionAppliesTheCommand() throws Exception {
         sendBadCommand();
 

@@ -53,6 +53,7 @@ import org.slf4j.LoggerFactory;
 /** Who gets and keeps a connection to a member, and what both ends report otherwise. */
 @Timeout(value = 90, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("jdk")
+@Tag("slow")
 class TlsConnectionsTest {
     private static final String REQUEST_FRAME = "Coracle\2\0\0\0\0\4\12\2\10\177";
 
@@ -171,7 +172,6 @@ class TlsConnectionsTest {
         assertThat(in.readAllBytes()).isEmpty();
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
     void aWithdrawnAuthorityEndsOpenConnectionsAndResumedSessions(String protocol) throws Exception {
@@ -214,7 +214,6 @@ class TlsConnectionsTest {
     }
 
     @Test
-    @Tag("slow")
     void anOpenRequestDoesNotKeepAConnectionToAWithdrawnServer() throws Exception {
         ServerSocket server = open(context(tls("member"), "TLSv1.3")
                 .getServerSocketFactory()
@@ -242,7 +241,6 @@ class TlsConnectionsTest {
     }
 
     @Test
-    @Tag("slow")
     void aChangeOfAuthorityCostsNoWriteAndNoElection() throws Exception {
         Path authorities = write(directory.resolve("ca"), "authority", "other");
         Path certificate = write(directory.resolve("own"), "foreign");
@@ -307,7 +305,6 @@ class TlsConnectionsTest {
     }
 
     @Test
-    @Tag("slow")
     void onlyAuthoritiesGrantRoles() throws Exception {
         var raft = open(member().tls(tls("member")).certificateRoles(true).start());
         assertThat(failure(caller(tls("forged").channel()), raft))

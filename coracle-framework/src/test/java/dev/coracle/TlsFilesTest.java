@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Certificates that sign themselves, each its own authority. */
 @Timeout(90)
 @Tag("jdk")
+@Tag("slow")
 class TlsFilesTest {
     @TempDir
     private static Path directory;

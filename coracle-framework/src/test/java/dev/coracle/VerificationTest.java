@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
+@Tag("slow")
 class VerificationTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
@@ -97,7 +98,6 @@ class VerificationTest {
     }
 
     @Test
-    @Tag("slow")
     void aHangingWriteHoldsNoFurtherPinsAndAnEndlessOneIsCancelled() throws Exception {
         start(1);
         CompletableFuture<Boolean> writing = new CompletableFuture<>();

@@ -29,11 +29,13 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** {@code apply} may wait for whatever does not need its applier, and every other wait for its member fails at once. */
 @Timeout(60)
+@Tag("slow")
 class WaitsInApplyTest {
     private static final Duration PATIENCE = Cluster.PATIENCE;
     private static final String RUN = "run";

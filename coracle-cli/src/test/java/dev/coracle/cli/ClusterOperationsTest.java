@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Each command about a running cluster, on three members in this process. */
 @Timeout(90)
+@Tag("slow")
 class ClusterOperationsTest {
     /** Remembers nothing. */
     private static final class Sink implements StateMachine<String, Void> {
@@ -107,7 +108,6 @@ class ClusterOperationsTest {
     }
 
     @Test
-    @Tag("slow")
     void whatIsWrongIsSaidInWords() {
         assertThat(run("replace", "1")).isOne();
         assertThat(output).contains("answers: add the new member first, then remove this one");

@@ -24,10 +24,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The texts and statuses of {@code wal} and {@code describe}. What they find is tested where it is found. */
+@Tag("slow")
 class LogToolsTest {
     /** What UTF-8 makes of the letter in the values, byte by byte. */
     private static final String ENCODED_E = "\u00c3\u00a9";

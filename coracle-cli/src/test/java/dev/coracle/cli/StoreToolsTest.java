@@ -18,12 +18,14 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands {@code describe} and {@code cluster} on a store. */
 @Timeout(90)
+@Tag("slow")
 class StoreToolsTest {
     @TempDir
     static Path directory;

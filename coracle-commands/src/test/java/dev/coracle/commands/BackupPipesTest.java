@@ -36,6 +36,7 @@ import picocli.CommandLine;
 
 /** Backups and restores through the standard streams and named pipes. */
 @Timeout(120)
+@Tag("slow")
 class BackupPipesTest {
     private static final GroupType<Long, Long, Sum> SUM =
             GroupType.of("sum", name -> new Sum(), Codec.int64(), Codec.int64());
@@ -148,7 +149,6 @@ class BackupPipesTest {
     }
 
     @Test
-    @Tag("slow")
     void groupsAreRestoredOnlyFromAWholeStream() throws Exception {
         try (RaftHost old = host("old")) {
             String at = "--at=" + old.raftAddress();
@@ -195,7 +195,6 @@ class BackupPipesTest {
     }
 
     @Test
-    @Tag("slow")
     @DisabledOnOs(OS.WINDOWS)
     void aNamedPipeConnectsABackupToARestore() throws Exception {
         String pipe = root + "/pipe";
@@ -214,7 +213,6 @@ class BackupPipesTest {
     }
 
     @Test
-    @Tag("slow")
     @DisabledOnOs(OS.WINDOWS)
     void sigtermLeavesNoFile() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

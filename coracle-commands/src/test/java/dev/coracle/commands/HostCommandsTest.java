@@ -34,6 +34,7 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** The commands that read or write a host's directory. */
 @Timeout(120)
+@Tag("slow")
 class HostCommandsTest {
     private static final GroupType<String, Long, Orders> ORDERS =
             GroupType.of("orders", name -> new Orders(), Codec.utf8(), Codec.int64());
@@ -199,7 +200,6 @@ class HostCommandsTest {
     }
 
     @Test
-    @Tag("slow")
     void replicasAreShownMovedAndDrained(@TempDir Path root) throws Exception {
         GroupType<String, Long, Orders> single = GroupType.of(
                         "single", name -> new Orders(), Codec.utf8(), Codec.int64())
@@ -315,7 +315,6 @@ class HostCommandsTest {
     }
 
     @Test
-    @Tag("slow")
     void aCommandThatChangesNothingOrIsRefusedLeavesTheLevelAlone(@TempDir Path root) throws Exception {
         Path directory = root.resolve("host");
 

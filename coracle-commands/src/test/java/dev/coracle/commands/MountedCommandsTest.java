@@ -237,6 +237,7 @@ class MountedCommandsTest {
     }
 
     @Test
+    @Tag("slow")
     void theLevelInTheStatusStillTellsWhichMachinesAreOnDisk(@TempDir Path root) throws Exception {
         try (var heap = member(root.resolve("heap")).start();
                 var disk = onDisk(root.resolve("disk")).start()) {

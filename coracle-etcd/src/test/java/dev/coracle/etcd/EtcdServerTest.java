@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class EtcdServerTest extends Served {
     private static final String MAINTENANCE = "etcdserverpb.Maintenance/";
     private static final String NO_LEADER = "UNAVAILABLE: etcdserver: no leader";
@@ -135,7 +136,6 @@ class EtcdServerTest extends Served {
     }
 
     @Test
-    @Tag("slow")
     void membersListEachOtherAndWithoutALeaderOnlyServeWhatNeedsNone() throws Exception {
         try (Store first = Members.found();
                 Store second = Members.join(first);
@@ -184,7 +184,6 @@ class EtcdServerTest extends Served {
     }
 
     @Test
-    @Tag("slow")
     void tlsAdmitsOnlyClientsWithATrustedCertificate(@TempDir Path folder) throws Exception {
         Path own = keyStore(folder, "server");
         Path friend = keyStore(folder, "friend");

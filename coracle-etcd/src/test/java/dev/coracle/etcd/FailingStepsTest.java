@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -22,6 +23,7 @@ import org.slf4j.LoggerFactory;
  * Throws an error from each step of a call in turn. The call must end or give the right answers, and must give its place back.
  * The test writes through a second server, which has no errors.
  */
+@Tag("slow")
 class FailingStepsTest extends Served {
     private static final String LARGE = "v".repeat(50_000);
 

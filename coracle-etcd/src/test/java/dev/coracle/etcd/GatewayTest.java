@@ -13,11 +13,13 @@ import java.util.Base64;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the port does with plain HTTP. {@link JsonAndGrpcTest} compares the contents of the messages. */
+@Tag("slow")
 class GatewayTest extends Served {
     private static final String PUT = "/v3/kv/put";
     private static final String RANGE = "/v3/kv/range";

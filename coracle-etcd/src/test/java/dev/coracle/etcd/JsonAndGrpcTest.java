@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Compares the gateway with gRPC. The names and types of all fields come from jetcd's copy of etcd's protocol. */
 @Timeout(120)
+@Tag("slow")
 class JsonAndGrpcTest {
     private static final long SEED = Long.getLong("seed", 1);
 
@@ -150,7 +151,6 @@ class JsonAndGrpcTest {
     }
 
     @Test
-    @Tag("slow")
     void aDamagedRequestIsRefusedOrBecomesAValidMessage() throws IOException {
         System.out.println("seed " + SEED);
         List<String> splinters = List.of(

@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class LimitsTest extends Served {
     private static final int MANY = 100;
     private static final long ROOMY = 1L << 30;
@@ -164,7 +165,6 @@ class LimitsTest extends Served {
     }
 
     @Test
-    @Tag("slow")
     void aResponseThatIsNotTakenIsResetWhenAnotherNeedsItsRoom() throws Exception {
         serve(settings ->
                 settings.limits(new Limits(MANY, MANY, MANY, MANY, TIGHT)).tick(Duration.ofMillis(50)));

@@ -6,9 +6,11 @@ import dev.coracle.etcd.internal.wire.KvRequest;
 import dev.coracle.store.Op;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.wire.Wire;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The fields of a later etcd are skipped, as etcd skips them, although the store's own requests must have none. */
+@Tag("slow")
 class UnknownFieldsTest extends Served {
     @Test
     void areSkippedBeforeTheCommandIsWritten() throws Exception {

@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class WatchTest extends Served {
     private static final int ID = 2;
     private static final int CANCELED = 4;
@@ -84,7 +85,6 @@ class WatchTest extends Served {
     }
 
     @Test
-    @Tag("slow")
     void aWatchThatIsUpToDateSurvivesACompactionRightAfterItsEvent() {
         RawClient.Exchange stream = watch(1, "u");
         for (int round = 0; round < 100; round++) {
@@ -145,7 +145,6 @@ class WatchTest extends Served {
     }
 
     @Test
-    @Tag("slow")
     void aRevisionTooLargeForAResponseEndsOnlyTheWatchesWithoutFragments() throws Exception {
         serve(settings -> settings.limits(new Limits(10, 10, 10, 10, 2 << 20)));
         for (int i = 0; i < 3; i++) {
@@ -172,7 +171,6 @@ class WatchTest extends Served {
     }
 
     @Test
-    @Tag("slow")
     void aSlowWatchDelaysNobodyAndMissesNothing() {
         RawClient.Exchange slow = watch(1, "s");
         RawClient.Exchange quick = watch(1, "s");

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class JdbcOnSqliteTest extends JdbcPublisherContract {
     @TempDir
     private Path folder;
@@ -28,7 +29,6 @@ class JdbcOnSqliteTest extends JdbcPublisherContract {
     }
 
     @Test
-    @Tag("slow")
     void theGuidesExampleSurvivesAFailedInsert() throws Exception {
         Path till = Files.writeString(folder.resolve("Till.java"), exampleOfGuide("java", "class Till"));
         Path example = Files.writeString(folder.resolve("Example.java"), """

@@ -10,9 +10,11 @@ import dev.coracle.effects.ActiveValueStateMachine;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("slow")
 class AdvanceTimeTest {
     /** A positive command schedules the addition of that number in as many hours. */
     private static ActiveValueStateMachine<Long, Long, Long> newMachine() {

@@ -8,9 +8,11 @@ import dev.coracle.Consistency;
 import dev.coracle.GroupType;
 import dev.coracle.Raft;
 import dev.coracle.RaftHost;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("slow")
 class RaftHostExtensionTest {
     private static final GroupType<Long, Long, Sum> SUM =
             GroupType.of("sum", group -> new Sum(), Codec.int64(), Codec.int64());

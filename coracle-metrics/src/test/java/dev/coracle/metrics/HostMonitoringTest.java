@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
+@Tag("slow")
 class HostMonitoringTest {
     private static final GroupType<Long, Long, Sum> CART = type("cart");
     private static final GroupType<Long, Long, Sum> ORDER = type("order");
@@ -70,7 +71,6 @@ class HostMonitoringTest {
     }
 
     @Test
-    @Tag("slow")
     void metersAreSummedByTypeAndCountersSurviveAStop() {
         host.client("carts/0", CART).propose(1L).join();
         host.client("carts/1", CART).propose(1L).join();
@@ -141,7 +141,6 @@ class HostMonitoringTest {
     }
 
     @Test
-    @Tag("slow")
     void aSlowApplyNamesItsGroup() {
         Sum machine =
                 host.replica("orders", ORDER).orElseThrow().read(own -> own).join();
@@ -160,7 +159,6 @@ class HostMonitoringTest {
     }
 
     @Test
-    @Tag("slow")
     void aGroupOnAnotherHostIsNotMissed(@TempDir Path folder) throws Exception {
         Function<String, RaftHostBuilder> builder = zone -> RaftHost.builder()
                 .raftAddress("127.0.0.1:0")
@@ -196,7 +194,6 @@ class HostMonitoringTest {
     }
 
     @Test
-    @Tag("slow")
     void aRegisteredTypeHasMetersWhoseCountersSurviveADeletion(@TempDir Path directory) throws Exception {
         GroupType<Long, Long, Sum> tenant = type("tenant");
         try (RaftHost other = RaftHost.builder()

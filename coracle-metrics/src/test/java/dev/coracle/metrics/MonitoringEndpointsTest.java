@@ -8,10 +8,12 @@ import dev.coracle.Raft;
 import dev.coracle.junit.RaftClusterExtension;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("slow")
 class MonitoringEndpointsTest {
     /** In the order in which the members start. */
     private final List<Sum> machines = new ArrayList<>();

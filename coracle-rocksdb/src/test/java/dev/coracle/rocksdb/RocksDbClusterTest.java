@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -80,6 +81,8 @@ class RocksDbClusterTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("jdk")
     void aSurvivorBeginsANewClusterAndItsBackupAnother() throws Exception {
         Raft<Long, Long, Sum> first = start("a", ANY_PORT);
         start("b", ANY_PORT, first.raftAddress());

@@ -29,6 +29,8 @@ import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.Options;
 
 /** The machine alone, and in real members. */
+@Tag("slow")
+@Tag("jdk")
 class RocksDbStateMachineTest {
 
     @TempDir
@@ -116,7 +118,6 @@ class RocksDbStateMachineTest {
     }
 
     @Test
-    @Tag("slow")
     void aFailedDiskIsNotBlamedOnTheCommand() throws Exception {
         words.apply("a");
         // Directories take the names of the next tables.
@@ -160,7 +161,6 @@ class RocksDbStateMachineTest {
     }
 
     @Test
-    @Tag("slow")
     void verifyComparesTheRows() throws Exception {
         var first = members.start("a", new Words());
         var second = members.start("b", new Words(), first);
@@ -176,7 +176,6 @@ class RocksDbStateMachineTest {
     }
 
     @Test
-    @Tag("slow")
     void aClusterMovesFromTheHeapOneMemberAtATime() throws Exception {
         var first = members.start("a", new HeapWords());
         propose(first, "a", "b");

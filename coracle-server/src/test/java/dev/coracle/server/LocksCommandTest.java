@@ -13,11 +13,13 @@ import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import picocli.CommandLine;
 
 @Timeout(120)
+@Tag("slow")
 class LocksCommandTest {
     private static final String HOSTILE = "pod\u001b[2J\nforged\u009b";
     private static Store store;

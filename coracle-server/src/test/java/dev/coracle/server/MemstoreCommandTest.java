@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 @Timeout(120)
+@Tag("slow")
 class MemstoreCommandTest {
     private static final Pattern READY =
             Pattern.compile("memstore ready: id ([0-9]+), raft ([^ ]+), web ([^ ]+), data .*");
@@ -141,7 +142,6 @@ class MemstoreCommandTest {
     }
 
     @Test
-    @Tag("slow")
     void valuesAreRefusedOnceTheStateIsAtItsLimit() throws Exception {
         Process process = start("--raft-addr", "127.0.0.1:0", "--max-state-bytes", "100", "--exit-with-parent");
         String web = ready(process).group(3);
@@ -154,7 +154,6 @@ class MemstoreCommandTest {
     }
 
     @Test
-    @Tag("slow")
     void aMemberContinuesWhereItWasAndEndsWithTheStatusThatItPromises() throws Exception {
         Process first = start("--raft-addr", "127.0.0.1:0");
         Matcher ready = ready(first);

@@ -29,6 +29,8 @@ import org.springframework.test.web.servlet.MvcResult;
 import org.springframework.test.web.servlet.request.MockMvcRequestBuilders;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 
+@Tag("slow")
+@Tag("jdk")
 class ActuatorTest {
     private static final String READINESS = "management.endpoint.health.group.readiness.include";
 
@@ -86,7 +88,6 @@ class ActuatorTest {
     }
 
     @Test
-    @Tag("slow")
     void aStoreBesideTheStateMachineHasItsOwnHealthMetricsAndPage() {
         member.withUserConfiguration(Application.class)
                 .withPropertyValues(StoreAutoConfigurationTest.MEMBER)

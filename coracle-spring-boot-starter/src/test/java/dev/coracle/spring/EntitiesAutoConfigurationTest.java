@@ -20,6 +20,7 @@ import dev.coracle.entities.Refusal;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.testsupport.Ports;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,6 +35,8 @@ import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
 @Timeout(120)
+@Tag("slow")
+@Tag("jdk")
 class EntitiesAutoConfigurationTest {
     sealed interface NoteRequest {}
 

@@ -54,6 +54,8 @@ import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 
 @Timeout(120)
+@Tag("slow")
+@Tag("jdk")
 class RaftHostAutoConfigurationTest {
     private static final GroupType<Long, Long, Sum> CARTS =
             GroupType.of("carts", group -> new Sum(), Codec.int64(), Codec.int64());
@@ -153,7 +155,6 @@ class RaftHostAutoConfigurationTest {
     }
 
     @Test
-    @Tag("slow")
     void aReplicaThatDoesNotStartIsDroppedOnRequest(@TempDir Path folder) {
         durable(folder.resolve("1")).run(first -> {
             String join = "coracle.join=" + first.getBean(RaftHost.class).raftAddress();
@@ -194,7 +195,6 @@ class RaftHostAutoConfigurationTest {
     }
 
     @Test
-    @Tag("slow")
     void aRestoreOfTheMachineAsksForARestart(@TempDir Path folder) {
         CompletableFuture<Object> broken = new CompletableFuture<>();
         ApplicationContextRunner application =
@@ -247,7 +247,6 @@ class RaftHostAutoConfigurationTest {
     }
 
     @Test
-    @Tag("slow")
     void aStoppedReplicaIsAWarningAndTheProbesFollowTheHost() {
         new WebApplicationContextRunner()
                 .withUserConfiguration(RaftAutoConfigurationTest.SumMachine.class, ActuatorTest.Application.class)
@@ -337,7 +336,6 @@ class RaftHostAutoConfigurationTest {
     }
 
     @Test
-    @Tag("slow")
     void aMachineIsAddedOnePodAtATime(@TempDir Path folder) throws Exception {
         List<String> members =
                 IntStream.rangeClosed(1, 3).mapToObj(id -> Ports.address()).toList();

@@ -30,6 +30,8 @@ import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
+@Tag("slow")
+@Tag("jdk")
 class StoreAutoConfigurationTest {
     static final String[] MEMBER = {
         "coracle.store.raft-address=127.0.0.1:0",
@@ -135,7 +137,6 @@ class StoreAutoConfigurationTest {
     }
 
     @Test
-    @Tag("slow")
     void aProcessConnectsToAMemberWithTls(@TempDir Path folder) throws Exception {
         Path keys = RaftAutoConfigurationTest.keyStore(folder, "store");
         ApplicationContextRunner secure = bare.withPropertyValues(

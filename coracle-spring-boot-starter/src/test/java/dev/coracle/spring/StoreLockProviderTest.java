@@ -42,6 +42,8 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
+@Tag("slow")
+@Tag("jdk")
 class StoreLockProviderTest {
     @RegisterExtension
     static final StoreExtension CLUSTER = new StoreExtension();
@@ -209,7 +211,6 @@ class StoreLockProviderTest {
         assertThat(ttl()).isEqualTo(HOUR);
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aTaskThatIsInterruptedAtShutdownReleasesItsLockBeforeTheStoreCloses(boolean ownProvider) throws Exception {

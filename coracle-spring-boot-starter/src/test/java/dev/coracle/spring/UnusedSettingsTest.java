@@ -38,6 +38,8 @@ import org.springframework.test.util.ReflectionTestUtils;
 
 /** Each property and each kind of bean takes effect, fails the start, or gets a warning. */
 @Timeout(120)
+@Tag("slow")
+@Tag("jdk")
 class UnusedSettingsTest {
     private static final GroupType<Long, Long, Sum> CARTS =
             GroupType.of("carts", group -> new Sum(), Codec.int64(), Codec.int64());
@@ -128,7 +130,6 @@ class UnusedSettingsTest {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("slow")
     void noPropertyIsIgnoredInSilence(Shape shape) {
         boolean hasStore = shape.name().startsWith("STORE");
         List<String> values = new ArrayList<>(VALUES);
@@ -262,7 +263,6 @@ class UnusedSettingsTest {
     /** All beans are lazy here, so that one exists only if the starter has taken it. */
     @ParameterizedTest
     @EnumSource
-    @Tag("slow")
     void aBeanIsEitherTakenOrNamedInAWarning(Shape shape) {
         List<String> names = new ArrayList<>(List.of(
                 "codec versions addsNoEffects listener publisher storage requests type hostCustomizer".split(" ")));

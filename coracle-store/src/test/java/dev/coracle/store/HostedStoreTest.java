@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
+@Tag("slow")
 class HostedStoreTest {
     @TempDir
     Path folder;
@@ -228,7 +229,6 @@ class HostedStoreTest {
     }
 
     @Test
-    @Tag("slow")
     void aNewClientConnectsWithoutAMajorityOfTheHosts() throws Exception {
         hosts.setType(Store.TYPE.replicas(1));
         RaftHost first = hosts.add();

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** An operator's member, and a connected process that holds locks. The simulation checks how soon a holder notices a loss. */
 @Timeout(120)
+@Tag("slow")
 class LockDirectoryTest {
     @RegisterExtension
     static final OneMember STORE = new OneMember();
@@ -49,7 +50,6 @@ class LockDirectoryTest {
     }
 
     @Test
-    @Tag("slow")
     void showsTheHolderWithItsTimeAndTheWaitersInOrder() throws Exception {
         Instant before = Instant.ofEpochMilli(System.currentTimeMillis());
         Hold hold = worker.election("a/b:c").campaign("10.0.0.7");
@@ -109,7 +109,6 @@ class LockDirectoryTest {
     }
 
     @Test
-    @Tag("slow")
     void freesALockWhoseQueueFitsNoResult() throws Exception {
         String name = "\u20ac".repeat(1024);
         Hold hold = member.lock(name).acquire();

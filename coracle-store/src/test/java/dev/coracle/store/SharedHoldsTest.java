@@ -11,12 +11,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Read-write locks and semaphores. */
 @Timeout(120)
+@Tag("slow")
 class SharedHoldsTest {
     @RegisterExtension
     static final OneMember STORE = new OneMember();

@@ -14,6 +14,7 @@ import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.node.FileDisk;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A store and an application whose ports or directories are mixed up. */
 @Timeout(120)
+@Tag("slow")
 class StoreKindTest {
     private static final Duration PATIENT = Duration.ofSeconds(60);
     private static final FileDisk DISK = new FileDisk();

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three real members and a connected process, as an application uses them. */
 @Timeout(120)
+@Tag("slow")
 class StoreTest {
     private static final Duration PATIENT = Duration.ofSeconds(60);
     private static final List<Store> MEMBERS = new ArrayList<>();
@@ -91,7 +92,6 @@ class StoreTest {
     }
 
     @Test
-    @Tag("slow")
     void contendersHoldOneAfterTheOtherWithRisingTokens() throws Exception {
         List<Long> tokens = new ArrayList<>();
         AtomicInteger inside = new AtomicInteger();
@@ -350,7 +350,6 @@ class StoreTest {
     }
 
     @Test
-    @Tag("slow")
     void readsAndRevisionsLargerThanAFrameArriveInPages() throws Exception {
         ByteString large = ByteString.copyFrom(new byte[1 << 20]);
         ByteString padding = large.substring(100);

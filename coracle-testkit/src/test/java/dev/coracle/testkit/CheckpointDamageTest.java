@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * Tests three members with their state on disk, when a follower needs the leader's checkpoint and that checkpoint is
  * faulty.
  */
+@Tag("slow")
 class CheckpointDamageTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -140,7 +141,6 @@ class CheckpointDamageTest {
     }
 
     @Test
-    @Tag("slow")
     void theClusterSurvivesDamagedFilesOnTwoOfThreeMembers() {
         cluster.member(other).snapshot().join();
         cluster.run(SimulatedCluster.TICK);

@@ -19,11 +19,13 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A member with room for two copies of its state catches up, although the leader changes during its transfer. */
+@Tag("slow")
 class CheckpointRoomTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that no membership change can stop a cluster whose majority is healthy. */
+@Tag("slow")
 class MembersComeAndGoTest {
     private static final Duration LONG = Duration.ofMinutes(2);
 
@@ -476,7 +477,6 @@ class MembersComeAndGoTest {
     }
 
     @Test
-    @Tag("slow")
     void aLearnerThatWasAskedForStaysOneUntilItIsPromoted() {
         begin(3);
         learner = true;
@@ -639,7 +639,6 @@ class MembersComeAndGoTest {
     }
 
     @Test
-    @Tag("slow")
     void allMembersAreReplacedUnderLoadAndNothingAcknowledgedIsLost() {
         begin(3);
         AtomicLong asked = new AtomicLong();

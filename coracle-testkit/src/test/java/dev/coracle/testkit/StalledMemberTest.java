@@ -23,11 +23,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A process that keeps renewing its lease, but learns nothing from its own member. */
+@Tag("slow")
 class StalledMemberTest {
     private static final Duration TTL = Duration.ofSeconds(10);
 

@@ -9,12 +9,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
+@Tag("slow")
 class CoreBenchCommandTest {
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
 
     @Test
-    @Tag("slow")
     void printsALineForEachBenchmarkAndNothingOfItsRun() {
         assertThat(run("core", "--quick", "--only=Tick.follower"))
                 .as(err.toString())

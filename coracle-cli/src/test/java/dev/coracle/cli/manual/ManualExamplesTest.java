@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /** The Java blocks of the manual compile, by the rules of {@link Examples}. {@code -Dpage=locks} selects one page. */
+@Tag("slow")
 class ManualExamplesTest {
     /** The pages whose first block of text is the output of a program, with its class. */
     private static final Map<String, String> PROGRAMS = Map.of(
@@ -64,7 +65,6 @@ class ManualExamplesTest {
     }
 
     @Test
-    @Tag("slow")
     void theUnitTestsOfEntitiesPass() throws Exception {
         Page page = Page.read("docs/guide/entities-testing.md");
         Examples.compile(List.of(page), folder);
@@ -102,7 +102,6 @@ class ManualExamplesTest {
     }
 
     @Test
-    @Tag("slow")
     void anErrorNamesPageAndLine() {
         Page page = new Page("wrong.md", """
                 ```java

@@ -21,6 +21,7 @@ class ReadmeTest {
     private final Page readme = Page.read("README.md");
 
     @Test
+    @Tag("slow")
     void theProgramCountsAndWaits(@TempDir Path folder) throws Exception {
         // Any port will do here, and the README's may be taken.
         Page page = new Page(readme.name(), readme.text().replace("127.0.0.1:60061", "127.0.0.1:0"));

@@ -3,10 +3,12 @@ package dev.coracle.examples.memstore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.server.MemstoreCommand;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 @SuppressWarnings("deprecation")
+@Tag("slow")
 class DeprecatedCommandsTest {
     @Test
     void theyHaveTheOptionsAndSettingsFilesOfTheServersCommands() {

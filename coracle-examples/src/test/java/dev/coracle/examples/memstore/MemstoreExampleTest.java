@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("slow")
 class MemstoreExampleTest {
     private static final Pattern READY = Pattern.compile("node \\d+ at (\\S+) serves (\\S+)");
 
@@ -65,7 +66,6 @@ class MemstoreExampleTest {
     }
 
     @Test
-    @Tag("slow")
     void aSecondMemberJoinsServesAndLeaves(@TempDir Path folder) throws Exception {
         Node first = start(folder.resolve("a"));
         assertThat(send("PUT", first, "/store/1/hello")).isEqualTo("200 OK");

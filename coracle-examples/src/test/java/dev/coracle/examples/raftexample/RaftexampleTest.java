@@ -46,6 +46,7 @@ import picocli.CommandLine;
 
 /** The program with its API, alone and as three, and the forms that it shares with Go. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 class RaftexampleTest {
     @TempDir
     private Path directory;
@@ -120,7 +121,6 @@ class RaftexampleTest {
         }
     }
 
-    @Tag("slow")
     @ParameterizedTest(allowZeroInvocations = true)
     @MethodSource("dev.coracle.server.testing.Released#versions")
     void theClustersOfReleasedVersionsGoOn(Path version) throws Exception {
@@ -191,7 +191,6 @@ class RaftexampleTest {
     }
 
     @Test
-    @Tag("slow")
     void nothingIsPromisedWithoutAMajority() throws Exception {
         RaftexampleOptions options = alone();
         start(options);
@@ -214,7 +213,6 @@ class RaftexampleTest {
     }
 
     @Test
-    @Tag("slow")
     void whatWouldHarmGoNodesIsRefusedUnlessAskedFor() throws Exception {
         RaftexampleOptions options = options(1, List.of("http://127.0.0.1:" + Ports.free()));
         RaftexampleNode node = start(options);
@@ -237,7 +235,6 @@ class RaftexampleTest {
     }
 
     @Test
-    @Tag("slow")
     void aMemberThatIsNotThereIsNoReasonToRefuseTheLastOnesRemoval() throws Exception {
         RaftexampleOptions options = options(1, List.of("http://127.0.0.1:" + Ports.free()));
         start(options);
@@ -246,7 +243,6 @@ class RaftexampleTest {
     }
 
     @Test
-    @Tag("slow")
     void aValueThatNoGoNodeCouldReadAgainIsRefused() throws Exception {
         RaftexampleOptions options = options(1, List.of("http://127.0.0.1:" + Ports.free()));
         start(options);
@@ -257,7 +253,6 @@ class RaftexampleTest {
     }
 
     @Test
-    @Tag("slow")
     void headIsAnsweredWithoutABodyAndTheConnectionGoesOn() throws Exception {
         RaftexampleOptions options = options(1, List.of("http://127.0.0.1:" + Ports.free()));
         start(options);
@@ -280,7 +275,6 @@ class RaftexampleTest {
 
     /** Only a leader is sure to learn of its own removal: a follower may be cut off before it hears of the commit. */
     @Test
-    @Tag("slow")
     void aLeaderThatIsRemovedAnswersAndEnds() throws Exception {
         List<String> peers = List.of("http://127.0.0.1:" + Ports.free(), "http://127.0.0.1:" + Ports.free());
         RaftexampleOptions one = options(1, peers.subList(0, 1));
@@ -314,7 +308,6 @@ class RaftexampleTest {
 
     /** Addresses are in entries alone: whoever has only the snapshot is told by those who call it. */
     @Test
-    @Tag("slow")
     void aMemberThatIsInNobodysOptionsIsFoundBehindASnapshot() throws Exception {
         List<String> first = List.of("http://127.0.0.1:" + Ports.free());
         RaftexampleOptions one = options(1, first);
@@ -387,7 +380,6 @@ class RaftexampleTest {
     }
 
     @Test
-    @Tag("slow")
     void theProgramSaysWhatIsWrongWithItsFlags() throws Exception {
         String directory = this.directory.toString();
         assertThat(fails(2, "--id", "2")).contains("--id: 2 must be from 1 to the number of URLs in --cluster, 1");
@@ -454,7 +446,6 @@ class RaftexampleTest {
     }
 
     @Test
-    @Tag("slow")
     void aSnapshotReplacesTheMap() throws Exception {
         KeyValueStore store = new KeyValueStore(new NoListener());
         SnapshotMetadata metadata = new SnapshotMetadata(5, 2, ConfState.ofVoters(1L));

@@ -58,6 +58,7 @@ import org.slf4j.LoggerFactory;
 
 /** Application code that throws or blocks costs its own request, and nothing else. */
 @Timeout(60)
+@Tag("slow")
 class ApplicationCodeTest {
     private static final Duration SHORT = Duration.ofMillis(200);
 
@@ -314,7 +315,6 @@ class ApplicationCodeTest {
     }
 
     @Test
-    @Tag("slow")
     void nobodyCanDelayOrFakeTheEndThroughItsFuture() throws Exception {
         var raft = member(builder -> {});
         CompletableFuture<String> callback = raft.stopped().thenApply(this::hang);

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -230,6 +231,7 @@ class CatalogueTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
     void mutatedBytesAreReadOrRefused(boolean withDeletions) {
         Mutations mutations = new Mutations("the catalogue", 1);
         List<CatalogueCommand> commands = new ArrayList<>(withDeletions ? live() : assign());

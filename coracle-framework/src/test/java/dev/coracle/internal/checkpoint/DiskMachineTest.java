@@ -54,6 +54,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members whose machines are on disk, over real files and the loopback. */
+@Tag("slow")
 class DiskMachineTest {
     @TempDir
     Path root;
@@ -266,7 +267,6 @@ class DiskMachineTest {
     }
 
     @Test
-    @Tag("slow")
     void aSoleMemberWithRotInAFileInUseWarnsAndGoesOn() throws Exception {
         var raft = startWithTwoSegments(new FileJournal());
         assertThat(Inspector.findCheckpointDamage(root.resolve("a/snap"))).isEmpty();
@@ -284,7 +284,6 @@ class DiskMachineTest {
     }
 
     @Test
-    @Tag("slow")
     void rotInAFileInUseStopsTheMemberOnceTheOthersHaveAMajority() throws Exception {
         var a = startWithTwoSegments(new FileJournal());
         var b = start("b", new FileJournal());
@@ -470,7 +469,6 @@ class DiskMachineTest {
     }
 
     @Test
-    @Tag("slow")
     void theDirectoryOfAHangingMachineStaysLocked() throws Exception {
         CompletableFuture<Long> entered = new CompletableFuture<>();
         CompletableFuture<Long> returns = new CompletableFuture<>();
@@ -555,7 +553,6 @@ class DiskMachineTest {
     }
 
     @Test
-    @Tag("slow")
     void aMachineWithoutSnapshotTakesNoCheckpointWhileAMemberIsOnTheHeap() throws Exception {
         var a = start("a", new Journal());
         var b = start("b", new Journal());

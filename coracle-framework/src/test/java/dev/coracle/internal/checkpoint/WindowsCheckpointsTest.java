@@ -13,11 +13,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Checkpoints under the rules of Windows, where nothing tells a link from a copy. */
 @ExtendWith(WindowsRules.class)
+@Tag("slow")
 class WindowsCheckpointsTest extends CheckpointStoreTest {
     /** Appends to one open file, which it links although it changes. */
     private static final class Appender implements DiskStateMachine<String, Long> {

@@ -41,6 +41,7 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which cluster a client talks to when addresses change hands, and how it treats members of older versions. */
 @Timeout(90)
+@Tag("slow")
 class ClientClusterTest {
     private Cluster cluster;
     private String address;

@@ -17,11 +17,13 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What the proposer gets, on the leader and on a follower: results, null and refusals. */
 @Timeout(60)
+@Tag("slow")
 class RefusedCommandTest {
     private StockCluster cluster;
 

@@ -25,11 +25,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The interleavings that random runs hardly reach, with scripted answers. The first founder is the one under test. */
 @Timeout(60)
+@Tag("slow")
 class ClusterSearchTest {
     private static final String B = "b:1";
     private static final String C = "c:1";

@@ -38,6 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A founder whose directory was emptied must not go unnoticed when it begins a second cluster. */
+@Tag("slow")
 class FounderCheckTest {
     @TempDir
     private Path directory;
@@ -171,7 +172,6 @@ class FounderCheckTest {
     }
 
     @Test
-    @Tag("slow")
     void anUnrelatedClusterAtAReusedAddressIsOnlyWarned() throws Exception {
         String address = emptiedFounder();
         requireOnlyWarned("named", builder -> builder.raftAddress(address).clusterName("other"));

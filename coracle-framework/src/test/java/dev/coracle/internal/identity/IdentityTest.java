@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class IdentityTest {
     @TempDir
     Path directory;
@@ -61,7 +62,6 @@ class IdentityTest {
     }
 
     @Test
-    @Tag("slow")
     void aListedMemberWhoseDirectoryWasEmptiedIsRefusedByName() throws Exception {
         List<Member> members = Cluster.listed(3);
         cluster.startListed(members).get(0).propose("one").join();
@@ -93,7 +93,6 @@ class IdentityTest {
     }
 
     @Test
-    @Tag("slow")
     void aListedMemberWaitsForAMajorityOfTheOthers() throws Exception {
         List<Member> members = Cluster.listed(3);
         Raft<String, Long, Journal> first = cluster.startListed(members.get(0), members);

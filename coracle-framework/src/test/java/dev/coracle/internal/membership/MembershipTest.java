@@ -69,6 +69,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+@Tag("slow")
 class MembershipTest {
     @TempDir
     Path directory;
@@ -345,7 +346,6 @@ class MembershipTest {
     }
 
     @Test
-    @Tag("slow")
     void addressesOutliveTheEntriesThatCarriedThem() throws Exception {
         cluster.with(builder -> builder.snapshotEntries(20).catchUpEntries(0));
         Raft<String, Long, Journal> first = cluster.start("a");
@@ -400,7 +400,6 @@ class MembershipTest {
 
     /** The snapshot of the one that stays says where the others once were, and is restored after they said where they are. */
     @Test
-    @Tag("slow")
     void whatMembersSayOfTheirAddressesOutlivesTheRestoreOfASnapshot() throws Exception {
         cluster.with(builder -> builder.catchUpEntries(0));
         Raft<String, Long, Journal> first = cluster.start("a");
@@ -456,7 +455,6 @@ class MembershipTest {
     }
 
     @Test
-    @Tag("slow")
     void aJoinThatWasCutOffGoesOnAtTheNextStart() throws Exception {
         Raft<String, Long, Journal> first = cluster.start("a");
         World real = World.real();

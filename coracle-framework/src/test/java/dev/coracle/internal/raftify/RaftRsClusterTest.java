@@ -59,6 +59,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clusters of raft-rs's dialect among nodes of this framework; what nodes of raftify do in them is another test's. */
+@Tag("slow")
 class RaftRsClusterTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
@@ -110,7 +111,6 @@ class RaftRsClusterTest {
     }
 
     @Test
-    @Tag("slow")
     void entriesAreTheUsersBytesAndContextsAreThoseOfRaftify() throws Exception {
         Raft<String, Long, Journal> a = create();
         Raft<String, Long, Journal> b = join("b", a);
@@ -180,7 +180,6 @@ class RaftRsClusterTest {
     }
 
     @Test
-    @Tag("slow")
     void membersOutliveRestartsSnapshotsAndTheLossOfTheirEntries() throws Exception {
         cluster.with(builder -> builder.catchUpEntries(0));
         Raft<String, Long, Journal> a = create();
@@ -306,7 +305,6 @@ class RaftRsClusterTest {
     }
 
     @Test
-    @Tag("slow")
     void anAddressThatIsAMembersIsNotGivenToAnEmptyDirectory() throws Exception {
         Raft<String, Long, Journal> a = create();
         Raft<String, Long, Journal> b = join("b", a);

@@ -42,6 +42,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Members of ours in clusters whose others behave as nodes of raftify do, on any machine. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 class RaftifyMemberTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
@@ -131,7 +132,6 @@ class RaftifyMemberTest {
     }
 
     @Test
-    @Tag("slow")
     void aRestartedMemberCatchesUp() throws Exception {
         FakeRaftify one = raftify();
         Raft<String, Long, Journal> two = join("a", one);
@@ -152,7 +152,6 @@ class RaftifyMemberTest {
     }
 
     @Test
-    @Tag("slow")
     void aRefusedJoinIsTold() throws Exception {
         FakeRaftify one = raftify();
         // What raftify calls a success has a text all the same; it may go better later.
@@ -224,7 +223,6 @@ class RaftifyMemberTest {
     }
 
     @Test
-    @Tag("slow")
     void whoIsRemovedAndNeverToldEndsAllTheSame() throws Exception {
         FakeRaftify one = raftify();
         Raft<String, Long, Journal> two = join("b", one);
@@ -243,7 +241,6 @@ class RaftifyMemberTest {
     }
 
     @Test
-    @Tag("slow")
     void whoHearsOfNoLeaderAndIsAMemberStillWaits() throws Exception {
         FakeRaftify one = raftify();
         Raft<String, Long, Journal> two = join("b", one);
@@ -283,7 +280,6 @@ class RaftifyMemberTest {
     }
 
     @Test
-    @Tag("slow")
     void whoWasRemovedStaysSoAfterEverybodyRestarted() throws Exception {
         cluster.with(builder -> builder.catchUpEntries(0));
         Raft<String, Long, Journal> a = cluster.start("a", builder -> builder.dialect(Dialect.RAFT_RS));
@@ -355,7 +351,6 @@ class RaftifyMemberTest {
     }
 
     @Test
-    @Tag("slow")
     void commandsThatNoLeaderTakesAreToldAsSuch() throws Exception {
         FakeRaftify one = raftify();
         Raft<String, Long, Journal> two = join("b", one);

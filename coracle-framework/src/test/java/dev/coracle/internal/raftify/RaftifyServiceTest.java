@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** raftify's calls, served by the second member, which passes on what the leader must do. */
+@Tag("slow")
 class RaftifyServiceTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
@@ -78,7 +79,6 @@ class RaftifyServiceTest {
     }
 
     @Test
-    @Tag("slow")
     void aMemberWithoutALeaderDoesNotAnswerWrongLeader() throws Exception {
         List<Member> members = Cluster.listed(3);
         cluster.with(builder -> builder.requestTimeout(Duration.ofMillis(100)));

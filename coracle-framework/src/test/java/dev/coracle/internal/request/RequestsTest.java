@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
+@Tag("slow")
 class RequestsTest {
     @TempDir
     Path directory;
@@ -59,7 +60,6 @@ class RequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void everyRequestEndsInTimeWithoutAQuorum() throws Exception {
         List<Raft<String, Long, Journal>> rafts = cluster.startListed(Cluster.listed(3));
         rafts.get(0).propose("one").join();
@@ -86,7 +86,6 @@ class RequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void aFollowerWhoseLeaderIsGoneWaitsForTheNextOne() throws Exception {
         List<Raft<String, Long, Journal>> rafts = cluster.startListed(Cluster.listed(3));
         rafts.get(0).propose("one").join();
@@ -210,7 +209,6 @@ class RequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void requestsAfterTheEndFailAtOnceAlsoWhereAnotherMemberLeads() throws Exception {
         List<Raft<String, Long, Journal>> rafts = cluster.startListed(Cluster.listed(2));
         rafts.get(0).propose("one").join();
@@ -256,7 +254,6 @@ class RequestsTest {
     }
 
     @Test
-    @Tag("slow")
     void noPartOfACommandOrASnapshotIsPrintedUnlessAFormatterIsGiven() throws Exception {
         Logger root = (Logger) LoggerFactory.getLogger("dev.coracle");
         ListAppender<ILoggingEvent> heard = new ListAppender<>();

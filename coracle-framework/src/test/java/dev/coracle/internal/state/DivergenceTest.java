@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Whole clusters of which a member gets another command than the others, as if its memory were damaged on the way. */
 @Timeout(120)
+@Tag("slow")
 class DivergenceTest {
     private static final byte[] COMMAND = Envelope.wrap("right".getBytes(StandardCharsets.UTF_8));
     private static final byte[] DAMAGED = Envelope.wrap("wrong".getBytes(StandardCharsets.UTF_8));
@@ -168,7 +169,6 @@ class DivergenceTest {
     }
 
     @Test
-    @Tag("slow")
     void ofTwoTheFollowerStopsAfterAWhile() throws Exception {
         List<Raft<String, Long, Journal>> rafts = cluster.startListed(Cluster.listed(2));
         rafts.get(0).propose("zero").join();
@@ -180,7 +180,6 @@ class DivergenceTest {
     }
 
     @Test
-    @Tag("slow")
     void snapshotsRestartsAndNewLeadersRaiseNoAlarm() throws Exception {
         cluster.with(builder -> builder.snapshotEntries(15).catchUpEntries(3));
         List<Member> members = Cluster.listed(3);

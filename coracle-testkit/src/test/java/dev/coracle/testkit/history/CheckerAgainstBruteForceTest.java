@@ -9,9 +9,11 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that the checker agrees with a brute-force search on thousands of small histories. */
+@Tag("slow")
 class CheckerAgainstBruteForceTest {
     private static final int HISTORIES = 2_000;
     private static final long SEED = 20_260_101;

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests the cost of checking large histories. Cost is counted in search states, which does not depend on the machine.
  */
+@Tag("slow")
 class LargeHistoriesTest {
     private static final int OPERATIONS = 10_000;
     private static final int CLIENTS = 20;

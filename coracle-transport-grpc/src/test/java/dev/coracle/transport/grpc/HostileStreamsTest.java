@@ -41,6 +41,8 @@ import org.junit.jupiter.api.Test;
  * Real frames with bytes changed, first each format alone, then all of them at a port: whoever sends them gets an end, and
  * everybody else goes on.
  */
+@Tag("slow")
+@Tag("jdk")
 class HostileStreamsTest {
     private static final long SEED = 20_261_127;
     private static final int ROUNDS = 5_000;
@@ -138,7 +140,6 @@ class HostileStreamsTest {
     }
 
     @Test
-    @Tag("slow")
     void whoeverSendsThemGetsAnEndAndEverybodyElseGoesOn() throws Exception {
         Mutations mutations = new Mutations("frames at a port", SEED);
         RecordingInbound inbound = new RecordingInbound();

@@ -25,11 +25,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node with too many callers, too many waiting answers, or blocked threads. */
+@Tag("slow")
+@Tag("jdk")
 class LimitsTest {
     private static final Duration LONG = Duration.ofSeconds(RecordingInbound.PATIENCE_SECONDS);
     private static final byte[] NOTHING = {};

@@ -34,6 +34,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** What a node asks its peers for, and how it bears what they answer. */
+@Tag("slow")
+@Tag("jdk")
 class HttpDialerTest {
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final MemorySnapshotStore snapshots = new MemorySnapshotStore();
@@ -169,7 +171,6 @@ class HttpDialerTest {
     }
 
     @Test
-    @Tag("slow")
     void asLongAsThereAreSignsOfLifeAStreamLasts() throws Exception {
         RawServer peer = peer();
         HttpTransport transport = open(config().silenceTimeout(Duration.ofSeconds(2)));

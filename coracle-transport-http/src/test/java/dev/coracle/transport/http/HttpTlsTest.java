@@ -36,6 +36,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes that prove who they are. Every node has a certificate of its own, and all trust each other's. */
+@Tag("slow")
+@Tag("jdk")
 class HttpTlsTest {
     private static final char[] PASSWORD = "only a test".toCharArray();
 
@@ -165,7 +167,6 @@ class HttpTlsTest {
     }
 
     @Test
-    @Tag("slow")
     void aCertificateOfAnotherNodeIsRefused() throws Exception {
         BlockingQueue<String> told = new LinkedBlockingQueue<>();
         RecordingInbound receiving = new RecordingInbound();
@@ -185,7 +186,6 @@ class HttpTlsTest {
     }
 
     @Test
-    @Tag("slow")
     void whoeverSpeaksWithoutTlsReachesNothing() throws Exception {
         HttpTransport b =
                 open(2, client(2), new RecordingInbound(), new MemorySnapshotStore(), new LinkedBlockingQueue<>());
@@ -207,7 +207,6 @@ class HttpTlsTest {
     }
 
     @Test
-    @Tag("slow")
     void aHostWithAnUnderscoreIsComparedWithTheCertificate() throws Exception {
         trusted();
         Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost shop_store_3 shop_store_4\n");
@@ -247,7 +246,6 @@ class HttpTlsTest {
     }
 
     @Test
-    @Tag("slow")
     void anAddressMustAgreeWithTls() throws Exception {
         HttpTransport tls =
                 open(2, client(2), new RecordingInbound(), new MemorySnapshotStore(), new LinkedBlockingQueue<>());

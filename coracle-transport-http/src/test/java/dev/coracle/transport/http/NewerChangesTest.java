@@ -36,6 +36,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Peers of this protocol may ignore changes of the newer form: none gets into the log. */
+@Tag("slow")
+@Tag("jdk")
 class NewerChangesTest {
     private static final ConfChangeV2 NEWER = ConfChangeV2.of(new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, 9));
 
@@ -128,7 +130,6 @@ class NewerChangesTest {
     }
 
     @Test
-    @Tag("slow")
     void theNodeRefusesToProposeThemAndTakesTheOlderOnes() throws Exception {
         Outcome<ConfState> newer = new Outcome<>();
         node.changeConfiguration(NEWER, deadline(), newer);

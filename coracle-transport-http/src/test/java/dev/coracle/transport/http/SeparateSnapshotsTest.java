@@ -3,8 +3,11 @@ package dev.coracle.transport.http;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 
 /** The same between nodes that post a snapshot's data behind its message. */
+@Tag("slow")
+@Tag("jdk")
 class SeparateSnapshotsTest extends HttpTransportTest {
     @Override
     protected Transport open(long id, String address, SnapshotStore snapshots) throws IOException {

@@ -33,6 +33,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The planner with the real catalogue, and with groups that carry out each step at once. */
@@ -299,6 +300,7 @@ class PlannerTest {
     }
 
     @Test
+    @Tag("slow")
     void randomClustersComeToRestEvenWithinEachZone() {
         for (long seed = 1; seed <= 30; seed++) {
             new PlannerTest().changeAtRandom(new Random(seed), "seed " + seed);

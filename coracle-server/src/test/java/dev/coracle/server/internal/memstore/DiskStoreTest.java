@@ -7,9 +7,11 @@ import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class DiskStoreTest {
     @Test
     void itBehavesAsTheMapOnTheHeap(@TempDir Path directory) throws Exception {

@@ -26,6 +26,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
 /** Settings are understood, or refused with file, key and reason. No member is started. */
+@Tag("slow")
 class SettingsFileTest {
     private static final String ADDRESS = "--raft-addr=127.0.0.1:8";
 
@@ -51,7 +52,6 @@ class SettingsFileTest {
     }
 
     @Test
-    @Tag("slow")
     void everyOptionRefusesEveryWrongType() throws IOException {
         for (OptionSpec option : command.getCommandSpec().options()) {
             String key = option.names()[option.usageHelp() ? 1 : 0].substring(2).replace('-', '_');

@@ -44,6 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that use the shared member run one after the other. Some that wait for members of their own run beside them. */
 @Timeout(120)
+@Tag("slow")
 class WebApiTest {
     private static final int MAX_ENTRY_BYTES = 1_000;
     private static final int MAX_VALUE_BYTES = 1 << 20;
@@ -284,7 +285,6 @@ class WebApiTest {
     }
 
     @Test
-    @Tag("slow")
     @Execution(ExecutionMode.CONCURRENT)
     void whoCannotLeadDoesNotCampaign() throws Exception {
         List<String> addresses = Ports.addresses(2);
@@ -394,7 +394,6 @@ class WebApiTest {
     }
 
     @Test
-    @Tag("slow")
     @Execution(ExecutionMode.CONCURRENT)
     void aMemberThatIsStillStartingSaysSo() throws Exception {
         try (WebApi early = withoutMember(ANY_PORT)) {
@@ -438,7 +437,6 @@ class WebApiTest {
     }
 
     @Test
-    @Tag("slow")
     @Execution(ExecutionMode.CONCURRENT)
     void aMemberWithoutALeaderCannotServe() throws Exception {
         // The other two do not run: there is no majority.
@@ -461,7 +459,6 @@ class WebApiTest {
     }
 
     @Test
-    @Tag("slow")
     @Execution(ExecutionMode.CONCURRENT)
     void aMemberThatHasStoppedSaysSo() throws Exception {
         Raft<MapCommand, Boolean, HashStore> stopped = builder("stopped").start();
@@ -478,7 +475,6 @@ class WebApiTest {
     }
 
     @Test
-    @Tag("slow")
     void anyMemberServesAnyRequest() throws Exception {
         List<AutoCloseable> open = new ArrayList<>();
         try {

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Crowds, long reads and masses of leases on one member. The tests count work. */
+@Tag("slow")
 class NobodyDelaysOthersTest extends DrivenMachine {
     private static final long LONG_LED = Duration.ofMinutes(1).toNanos();
 
@@ -94,7 +95,6 @@ class NobodyDelaysOthersTest extends DrivenMachine {
     }
 
     @Test
-    @Tag("slow")
     void beyondItsPlacesAWaiterIsAnsweredButDoesNotWait() {
         Waiter holder = enqueue();
         for (int i = 0; i < PollKind.WAITERS.places(); i++) {

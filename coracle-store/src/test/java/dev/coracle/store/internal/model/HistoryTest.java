@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,6 +36,7 @@ class HistoryTest {
     /** Seldom reads find no derived trees, and frequent ones find many. */
     @ParameterizedTest
     @ValueSource(ints = {5, 1500})
+    @Tag("slow")
     void everyRevisionHasTheKeysThatItHadWhenItWasTheNewest(int writesPerRead) {
         SplittableRandom random = new SplittableRandom(writesPerRead);
         store.apply(new Request.SetLimits(new StoreLimits(1 << 20, 6 << 20)));

@@ -9,8 +9,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class RegisterModelTest {
     private static final int RUNS = 200;
     private static final int STEPS = 40;

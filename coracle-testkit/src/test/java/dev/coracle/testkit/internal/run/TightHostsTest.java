@@ -17,9 +17,11 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Moves that do not fit, stall or are cancelled, in simulated time. */
+@Tag("slow")
 class TightHostsTest {
     private final Processes processes = new Processes(1);
     private TightHosts hosts;

@@ -9,9 +9,12 @@ import dev.coracle.node.Transport;
 import dev.coracle.transport.grpc.GrpcTransport;
 import dev.coracle.transport.grpc.GrpcTransportTest;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The same between nodes that talk as raftify's do. */
+@Tag("slow")
+@Tag("jdk")
 class RaftRsTransportTest extends TransportContract {
     @Override
     protected Transport open(long id, String address, SnapshotStore snapshots) throws IOException {

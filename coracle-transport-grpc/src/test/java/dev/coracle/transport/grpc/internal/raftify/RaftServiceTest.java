@@ -71,6 +71,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** raftify's service: the bytes are written out by hand from its schema. */
+@Tag("slow")
+@Tag("jdk")
 class RaftServiceTest {
     private static final Duration LONG = Duration.ofSeconds(RecordingInbound.PATIENCE_SECONDS);
     private static final HexFormat HEX = HexFormat.of();
@@ -461,7 +463,6 @@ class RaftServiceTest {
     }
 
     @Test
-    @Tag("slow")
     void aHandlersFailureIsTold() throws Exception {
         GrpcTransport transport = open(Dialect.NATIVE, new Framework(new Empty()) {
             @Override

@@ -47,6 +47,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Snapshots whose connections break, that come in the wrong number or too fast, and what is left of them. */
+@Tag("slow")
+@Tag("jdk")
 class SnapshotTransferTest {
     private static final RecordingInbound.SnapshotResult STORED = new RecordingInbound.SnapshotResult(2, false);
     private static final RecordingInbound.SnapshotResult FAILED = new RecordingInbound.SnapshotResult(2, true);
@@ -331,7 +333,6 @@ class SnapshotTransferTest {
     }
 
     @Test
-    @Tag("slow")
     void aSenderThatStaysSilentWhenItResumesMustBeginAgain() throws Exception {
         GrpcTransport b = open(config(2, receiving).snapshotStallTimeout(Duration.ofSeconds(1)), receiver);
         sendHalf(b, 1, METADATA);
@@ -344,7 +345,6 @@ class SnapshotTransferTest {
     }
 
     @Test
-    @Tag("slow")
     void aReceiverDoesNotTimeOutWhileItSyncs() throws Exception {
         GrpcTransport b = open(config(2, receiving).snapshotStallTimeout(Duration.ofSeconds(1)), receiver);
         CompletableFuture<Boolean> synced = new CompletableFuture<>();
@@ -457,7 +457,6 @@ class SnapshotTransferTest {
     }
 
     @Test
-    @Tag("slow")
     void aResumedConnectionIsNotAcknowledgedBeforeItsLastChunk() throws Exception {
         byte[] data = {1, 2, 3, 4};
         RawPeer second = resumeWhileTheNodeIsFull(data);
@@ -515,7 +514,6 @@ class SnapshotTransferTest {
     }
 
     @Test
-    @Tag("slow")
     void aFullDiskCostsTheSnapshotAndNotTheNode() throws Exception {
         MemorySnapshotStore full = new MemorySnapshotStore() {
             @Override
@@ -612,7 +610,6 @@ class SnapshotTransferTest {
     }
 
     @Test
-    @Tag("slow")
     void aSenderKeepsToItsLimit() throws Exception {
         sending.put(METADATA, new byte[100]);
         GrpcTransport b = open(config(2, receiving).snapshotStallTimeout(SHORT), receiver);
