@@ -24,7 +24,7 @@ jobs:
         # One job has both full and verify, since they compare the hashes of simulations between the JDKs.
         steps:
           - format strict
-          - full verify
+          - full verify race
           - long
           - background
           - deployment newcomer embedding demo torture-store
