@@ -1,5 +1,5 @@
-/** Raft as a pure state machine: no clock, no thread, no file, no socket. */
-@SuppressWarnings("module") // those who are named here are built after the core, so the compiler cannot find them
+/** The Raft algorithm as a pure state machine, without clocks, threads, files or sockets. */
+@SuppressWarnings("module") // The targets of the qualified exports are built later, so the compiler cannot find them.
 module dev.coracle.raft {
     requires static transitive org.jspecify;
 

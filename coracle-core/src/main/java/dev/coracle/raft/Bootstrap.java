@@ -3,19 +3,20 @@ package dev.coracle.raft;
 import java.util.ArrayList;
 import java.util.List;
 
-/** How a new cluster starts: see {@link RawNode#bootstrap}. */
+/** Sets up the initial membership of a new cluster; see {@link RawNode#bootstrap}. */
 public final class Bootstrap {
     private Bootstrap() {}
 
     /**
-     * A first member.
+     * An initial member of a new cluster.
      *
-     * @param id its id
-     * @param context for example its address; comes back with the entry that adds it
-     * @param learner whether it gets the log without a vote; voters come before learners
+     * @param id the member's ID
+     * @param context application data, such as the member's address, which is stored in the log entry that adds the
+     *     member
+     * @param learner whether the member is a non-voting learner; voters must be listed before learners
      */
     public record Peer(long id, Bytes context, boolean learner) {
-        /** A first voter. */
+        /** Creates an initial member that is a voter. */
         public Peer(long id, Bytes context) {
             this(id, context, false);
         }
@@ -38,11 +39,11 @@ public final class Bootstrap {
             ConfChange change = new ConfChange(0, peer.change(), peer.id(), peer.context());
             entries.add(new Entry(1, entries.size() + 1, EntryType.CONF_CHANGE, server.config.codec.encode(change)));
         }
-        // Committed by decree before anybody has stored it: every first member writes the same entries.
+        // Commit the entries without replication, which is safe because every initial member writes the same entries.
         server.raftLog.append(entries);
         server.raftLog.commitTo(entries.size());
-        // In force at once, so that the server knows who its peers are and votes; applying them again, which must come
-        // before it can campaign, changes nothing.
+        // Apply the changes immediately, so that the server knows its peers and can vote. They are applied again from
+        // the log before it can campaign, which has no further effect.
         for (Peer peer : peers) {
             try {
                 server.apply(ConfChangeV2.of(new ConfChangeSingle(peer.change(), peer.id())));

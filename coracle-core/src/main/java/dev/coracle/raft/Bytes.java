@@ -3,9 +3,9 @@ package dev.coracle.raft;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** An immutable sequence of bytes, compared by content. Used where a message carries bytes; entries own theirs. */
+/** An immutable byte sequence that is compared by content. Messages use it for their binary fields. */
 public final class Bytes {
-    /** No bytes. */
+    /** The empty byte sequence. */
     public static final Bytes EMPTY = new Bytes(new byte[0]);
 
     private final byte[] bytes;
@@ -14,27 +14,27 @@ public final class Bytes {
         this.bytes = bytes;
     }
 
-    /** Takes ownership of {@code bytes}: the caller must not change them afterwards. */
+    /** Wraps the given array without copying it. The caller must not modify the array afterward. */
     public static Bytes of(byte... bytes) {
         return bytes.length == 0 ? EMPTY : new Bytes(bytes);
     }
 
-    /** The number of bytes. */
+    /** Returns the number of bytes in this sequence. */
     public int length() {
         return bytes.length;
     }
 
-    /** Tells whether there are no bytes. */
+    /** Returns true if this sequence has no bytes. */
     public boolean isEmpty() {
         return bytes.length == 0;
     }
 
-    /** The byte at {@code position}. */
+    /** Returns the byte at the given position. */
     public byte at(int position) {
         return bytes[position];
     }
 
-    /** The bytes themselves, not a copy: read only. */
+    /** Returns the underlying array, which is not a copy and must not be modified. */
     public byte[] array() {
         return bytes;
     }

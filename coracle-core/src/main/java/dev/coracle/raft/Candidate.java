@@ -3,14 +3,18 @@ package dev.coracle.raft;
 import dev.coracle.raft.quorum.IdSet;
 
 /**
- * The role that asks for votes (§5.2), or, before it raises its term, whether it would get them (thesis §9.6).
+ * The candidate role, which requests votes (§5.2). It also implements the pre-candidate, which checks whether it could
+ * win before it increments its term (thesis §9.6).
  *
  * @see Server#startElection
  */
 final class Candidate extends Role {
     private final boolean preVote;
 
-    /** Who answered. The first answer of a server counts; the sets are disjoint. */
+    /**
+     * The servers that granted, and that rejected, the vote. Only a server's first response counts, so the sets are
+     * disjoint.
+     */
     private IdSet granted = IdSet.EMPTY;
 
     private IdSet rejected = IdSet.EMPTY;
@@ -36,16 +40,16 @@ final class Candidate extends Role {
             case PROPOSE -> outcome(propose((Message.Propose) message));
             case APPEND, HEARTBEAT, INSTALL_SNAPSHOT -> {
                 if (message.term() != server.term()) {
-                    // It has no term, so it proves no leader. NB: etcd's candidate falls back to term 0 here, and with
-                    // the term forgets whom it voted for.
+                    // A message without a term does not prove that there is a leader. etcd's candidate falls back to
+                    // term 0 here, and thereby forgets its vote.
                     server.logLowerTerm(message);
                     yield StepOutcome.OK;
                 }
-                // Somebody won this term's election (§5.2).
+                // Another server has won this term's election (§5.2).
                 server.becomeFollower(message.term(), message.from());
                 yield server.role().step(message);
             }
-            // A late answer to the pre-vote is no vote, nor the other way round.
+            // A late pre-vote response must not count as a vote, or vice versa.
             case VOTE_REPLY -> preVote ? StepOutcome.OK : onVoteReply((Message.VoteResponse) message);
             case PRE_VOTE_REPLY -> preVote ? onVoteReply((Message.VoteResponse) message) : StepOutcome.OK;
             case TIMEOUT_NOW -> {

@@ -3,11 +3,13 @@ package dev.coracle.raft;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The always-on checks of invariants. A failed one is a bug or a damaged log, and the node must stop. */
+/**
+ * Invariant checks that are always enabled. A failed check indicates a bug or a damaged log, and the node must stop.
+ */
 public final class Check {
     private Check() {}
 
-    /** An invariant did not hold; the message has the numbers. The node that throws it must not be used again. */
+    /** Thrown if an invariant is violated. The node that threw it must not be used again. */
     public static class BrokenInvariantException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -17,8 +19,8 @@ public final class Check {
     }
 
     /**
-     * Committed entries are gone, which no crash does: a log was put back from an older copy, or its disk has lost what was
-     * synced.
+     * Thrown if committed entries are missing from a log. A crash cannot cause that: either the log was replaced by an
+     * older copy, or the disk lost synced data.
      */
     public static final class LostEntriesException extends BrokenInvariantException {
         private static final long serialVersionUID = 1L;
@@ -30,7 +32,7 @@ public final class Check {
             this.leadersLoss = leadersLoss;
         }
 
-        /** Tells whether the leader's log has lost them, which this server's still has; else it is the other way round. */
+        /** Returns true if the leader's log has lost the entries, and false if this server's log has. */
         public boolean isLeadersLoss() {
             return leadersLoss;
         }
@@ -43,40 +45,49 @@ public final class Check {
         }
     }
 
-    /** Throws unless {@code condition} holds; {@code format} has one {@code %d}. */
+    /**
+     * Throws {@link BrokenInvariantException} unless the condition is true, with a message formatted from one number.
+     */
     public static void that(boolean condition, String format, long a) {
         if (!condition) {
             throw fail(format, a);
         }
     }
 
-    /** Throws unless {@code condition} holds; {@code format} has two {@code %d}. */
+    /**
+     * Throws {@link BrokenInvariantException} unless the condition is true, with a message formatted from two numbers.
+     */
     public static void that(boolean condition, String format, long a, long b) {
         if (!condition) {
             throw fail(format, a, b);
         }
     }
 
-    /** Throws unless {@code condition} holds; {@code format} has three {@code %d}. */
+    /**
+     * Throws {@link BrokenInvariantException} unless the condition is true, with a message formatted from three
+     * numbers.
+     */
     public static void that(boolean condition, String format, long a, long b, long c) {
         if (!condition) {
             throw fail(format, a, b, c);
         }
     }
 
-    /** Throws unless {@code condition} holds; {@code format} has four {@code %d}. */
+    /**
+     * Throws {@link BrokenInvariantException} unless the condition is true, with a message formatted from four numbers.
+     */
     public static void that(boolean condition, String format, long a, long b, long c, long d) {
         if (!condition) {
             throw fail(format, a, b, c, d);
         }
     }
 
-    /** The exception for a place that must not be reached, to be thrown by the caller. */
+    /** Returns an exception for the caller to throw from code that should be unreachable. */
     public static BrokenInvariantException unreachable(String text) {
         return new BrokenInvariantException(text);
     }
 
-    /** The exception for a broken invariant, to be thrown by the caller. */
+    /** Returns an exception with a formatted message for the caller to throw when an invariant is violated. */
     public static BrokenInvariantException fail(String format, @Nullable Object... args) {
         return new BrokenInvariantException(String.format(Locale.ROOT, format, args));
     }

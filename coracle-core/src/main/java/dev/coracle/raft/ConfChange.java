@@ -2,14 +2,17 @@ package dev.coracle.raft;
 
 import java.util.List;
 
-/** A change of one member, the older form of {@link ConfChangeV2}: what etcd's raftexample proposes. */
+/**
+ * A membership change for a single node, in the format that preceded {@link ConfChangeV2}. etcd's raftexample proposes
+ * changes in this format.
+ */
 public record ConfChange(long id, ConfChangeType type, long nodeId, Bytes context) {
-    /** A change without id and context. */
+    /** Creates a change with a change ID of 0 and an empty context. */
     public ConfChange(ConfChangeType type, long nodeId) {
         this(0, type, nodeId, Bytes.EMPTY);
     }
 
-    /** The same change in the newer form. */
+    /** Returns the equivalent change in the newer {@link ConfChangeV2} format. */
     public ConfChangeV2 asV2() {
         return new ConfChangeV2(ConfChangeTransition.AUTO, List.of(new ConfChangeSingle(type, nodeId)), context);
     }

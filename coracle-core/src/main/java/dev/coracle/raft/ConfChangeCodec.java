@@ -1,41 +1,44 @@
 package dev.coracle.raft;
 
 /**
- * The bytes of configuration changes, which the core must read and, to leave a joint configuration, write. etcd's and
- * raft-rs's dialects differ here, so the cluster's is part of the core's configuration.
+ * Encodes and decodes configuration changes. The Raft core must read them, and writes one to leave a joint
+ * configuration. etcd and raft-rs use different encodings, so the codec is part of the core's configuration.
  */
 public interface ConfChangeCodec {
-    /** The bytes of a change in the older form. */
+    /** Encodes a single-node change in the older format. */
     byte[] encode(ConfChange change);
 
-    /** The bytes of a change. */
+    /** Encodes a change in the {@link ConfChangeV2} format. */
     byte[] encode(ConfChangeV2 change);
 
     /**
-     * Reads the data of an entry of type {@link EntryType#CONF_CHANGE}.
+     * Decodes the data of an entry of type {@link EntryType#CONF_CHANGE}.
      *
-     * @throws MalformedException if the bytes are none
+     * @throws MalformedException if the data is not a valid change
      */
     ConfChange decode(byte[] data) throws MalformedException;
 
     /**
-     * Reads the data of an entry of type {@link EntryType#CONF_CHANGE_V2}.
+     * Decodes the data of an entry of type {@link EntryType#CONF_CHANGE_V2}.
      *
-     * @throws MalformedException if the bytes are none
+     * @throws MalformedException if the data is not a valid change
      */
     ConfChangeV2 decodeV2(byte[] data) throws MalformedException;
 
-    /** Reads either form, by the type of the entry. Absent data is an empty change. */
+    /**
+     * Decodes the change in an entry, in the format that the entry's type indicates. An entry without data is an empty
+     * change.
+     */
     default ConfChangeV2 decode(Entry entry) throws MalformedException {
         byte[] data = entry.data() == null ? new byte[0] : entry.data();
         return entry.type() == EntryType.CONF_CHANGE ? decode(data).asV2() : decodeV2(data);
     }
 
-    /** The bytes are no configuration change. The text says why. */
+    /** Thrown if bytes are not a valid configuration change. */
     final class MalformedException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        /** With a reason. */
+        /** Creates an exception with the given detail message. */
         public MalformedException(String message) {
             super(message);
         }

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 final class ConfChangeIndexes {
     private final TreeSet<Long> changes = new TreeSet<>();
 
-    // The unread range, without its end: the entries that were stored before the start, and have not been noted since.
+    // The half-open range of entries that were stored before startup and have not been examined yet.
     private long unreadFrom;
     private long unreadEnd;
 
@@ -59,7 +59,7 @@ final class ConfChangeIndexes {
         }
     }
 
-    /** Whether a noted entry in [low, high) is a change. */
+    /** Checks whether any examined entry in [low, high) is a configuration change. */
     boolean anyIn(long low, long high) {
         Long first = changes.ceiling(low);
         return first != null && first < high;

@@ -1,4 +1,4 @@
 package dev.coracle.raft;
 
-/** One change of one member. A node id of 0 cancels it. */
+/** One step of a configuration change, which affects a single node. A step with node ID 0 is ignored. */
 public record ConfChangeSingle(ConfChangeType type, long nodeId) {}

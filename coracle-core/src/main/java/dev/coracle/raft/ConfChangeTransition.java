@@ -1,12 +1,15 @@
 package dev.coracle.raft;
 
-/** How a change of several members is carried out (thesis §4.3). Ordinals are the numbers on the wire. */
+/**
+ * Determines whether a configuration change uses joint consensus, and how the joint configuration is left (thesis
+ * §4.3). The ordinals are the numbers on the wire.
+ */
 public enum ConfChangeTransition {
-    /** Simple if one change, else joint and left automatically. */
+    /** Uses a simple change for a single step, and otherwise a joint configuration that is left automatically. */
     AUTO("ConfChangeTransitionAuto"),
-    /** Joint, left automatically. */
+    /** Always uses a joint configuration, which is left automatically. */
     JOINT_IMPLICIT("ConfChangeTransitionJointImplicit"),
-    /** Joint, left by a proposal of the application. */
+    /** Always uses a joint configuration, which the application must leave by proposing an empty change. */
     JOINT_EXPLICIT("ConfChangeTransitionJointExplicit");
 
     private final String etcdName;
@@ -15,7 +18,7 @@ public enum ConfChangeTransition {
         this.etcdName = etcdName;
     }
 
-    /** The name that etcd prints. */
+    /** Returns the name that etcd uses for this constant in logs and status output. */
     public String etcdName() {
         return etcdName;
     }

@@ -1,14 +1,17 @@
 package dev.coracle.raft;
 
-/** What a single change does to a node. Numbers on the wire differ by dialect and are the codec's matter. */
+/** The operation that one step of a configuration change performs on a node. The wire numbers depend on the codec. */
 public enum ConfChangeType {
-    /** Makes it a voter. */
+    /** Adds the node as a voter, or promotes it if it is a learner. */
     ADD_NODE("ConfChangeAddNode", 'v'),
-    /** Removes it, voter or learner. */
+    /** Removes the node, whether it is a voter or a learner. */
     REMOVE_NODE("ConfChangeRemoveNode", 'r'),
-    /** Changes nothing in the configuration; carries a context, for example a new address. etcd only. */
+    /**
+     * Leaves the configuration unchanged, and only carries a context such as a new address. Only etcd's format supports
+     * it.
+     */
     UPDATE_NODE("ConfChangeUpdateNode", 'u'),
-    /** Makes it a learner, also a voter that is demoted. */
+    /** Adds the node as a learner, or demotes it if it is a voter. */
     ADD_LEARNER_NODE("ConfChangeAddLearnerNode", 'l');
 
     private final String etcdName;
@@ -19,12 +22,12 @@ public enum ConfChangeType {
         this.letter = letter;
     }
 
-    /** The name that etcd prints. */
+    /** Returns the name that etcd uses for this constant in logs and status output. */
     public String etcdName() {
         return etcdName;
     }
 
-    /** The letter that stands for it in scripts and in printed entries. */
+    /** Returns the letter that represents this change type in test scripts and printed entries. */
     public char letter() {
         return letter;
     }

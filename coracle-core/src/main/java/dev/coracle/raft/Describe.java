@@ -7,20 +7,22 @@ import java.util.StringJoiner;
 import java.util.function.Function;
 
 /**
- * Prints what the core hands out, to the byte as etcd's library does: for scripts, logs and tools. Ids of nodes are
- * hexadecimal where messages and votes name them and decimal in lists, which is etcd's habit too.
- *
- * <p>An instance knows how to print the data of entries; whatever needs no entries is static. Immutable.
+ * Formats the Raft core's messages, entries and states exactly as etcd's raft library does, for test scripts, logs and
+ * tools. As in etcd, node IDs are hexadecimal in messages, and decimal in lists. Instances are immutable, and are
+ * needed only to format entries.
  */
 public final class Describe {
-    /** Makes a text of the data of an ordinary entry, which is empty where the entry has none. */
+    /** Formats the data of a normal log entry as text. */
     @FunctionalInterface
     public interface EntryFormatter {
-        /** Data as text; nothing follows the entry's type if it is empty. The bytes are only to be read. */
+        /**
+         * Returns the text for an entry's data, which is an empty array if the entry has none. The array must not be
+         * modified. If the result is empty, nothing is printed after the entry's type.
+         */
         String format(byte[] data);
     }
 
-    /** Prints data as {@link #quote} does. */
+    /** A formatter that prints data as a quoted string, like {@link #quote}. */
     public static final EntryFormatter QUOTED = Describe::quote;
 
     private static final byte[] NO_DATA = {};
@@ -30,20 +32,26 @@ public final class Describe {
     private final ConfChangeCodec codec;
     private final EntryFormatter formatter;
 
-    /** Prints data as quoted strings, and configuration changes as {@code codec} reads them. */
+    /**
+     * Creates an instance that prints entry data as quoted strings, and decodes configuration changes with the given
+     * codec.
+     */
     public Describe(ConfChangeCodec codec) {
         this(codec, QUOTED);
     }
 
-    /** Prints data as {@code formatter} says, and configuration changes as {@code codec} reads them. */
+    /**
+     * Creates an instance that prints entry data with the given formatter, and decodes configuration changes with the
+     * given codec.
+     */
     public Describe(ConfChangeCodec codec, EntryFormatter formatter) {
         this.codec = codec;
         this.formatter = formatter;
     }
 
     /**
-     * A Ready: a headline, then a line or a block for each part that is there, each ending in a line feed; of one with
-     * no part, {@code <empty Ready>} without a line feed.
+     * Formats a {@link Ready} as a heading followed by its non-empty parts, each ending with a line feed. An empty one
+     * is formatted as {@code <empty Ready>}, without a line feed.
      */
     public String ready(Ready ready) {
         StringBuilder out = new StringBuilder();
@@ -77,58 +85,58 @@ public final class Describe {
         return out.isEmpty() ? "<empty Ready>" : "Ready MustSync=" + ready.mustSync() + ":\n" + out;
     }
 
-    /** A message, without a line feed at its end. Its context is not printed. */
+    /** Formats a message without its context, and without a trailing line feed. */
     public String message(Message message) {
         return message(message, "");
     }
 
-    /** A message, each of its lines after {@code indent}. */
+    /** Formats a message, starting each line with the given indent. */
     public String message(Message message, String indent) {
         StringBuilder out = new StringBuilder();
         appendMessage(out, message, indent);
         return out.toString();
     }
 
-    /** Term, index, type and data of an entry; of one that changes the configuration, the changes. */
+    /** Formats an entry's term, index, type and data. A configuration change is shown decoded. */
     public String entry(Entry entry) {
         String content = content(entry);
         String head = entry.term() + "/" + entry.index() + " " + entry.type().etcdName();
         return content.isEmpty() ? head : head + " " + content;
     }
 
-    /** Entries, one a line, each ending in a line feed. */
+    /** Formats entries one per line, each ending with a line feed. */
     public String entries(List<Entry> entries) {
         StringBuilder out = new StringBuilder();
         entries.forEach(entry -> out.append(entry(entry)).append('\n'));
         return out.toString();
     }
 
-    /** Term, vote if there is one, and commit index. */
+    /** Formats a hard state's term, vote (if any) and commit index. */
     public static String hardState(HardState state) {
         String vote = state.vote() == RawNode.NONE ? "" : " Vote:" + Long.toUnsignedString(state.vote());
         return "Term:" + state.term() + vote + " Commit:" + state.commit();
     }
 
-    /** Leader and role. */
+    /** Formats a soft state's leader and role. */
     public static String softState(SoftState state) {
         return "Lead:" + Long.toUnsignedString(state.leader()) + " State:"
                 + state.role().etcdName();
     }
 
-    /** The members of a configuration, in the order in which it lists them. */
+    /** Formats the members of a configuration, in their stored order. */
     public static String confState(ConfState state) {
         return "Voters:" + ids(state.voters()) + " VotersOutgoing:" + ids(state.votersOutgoing())
                 + " Learners:" + ids(state.learners()) + " LearnersNext:" + ids(state.learnersNext())
                 + " AutoLeave:" + state.autoLeave();
     }
 
-    /** Index, term and configuration of a snapshot, not its data. */
+    /** Formats a snapshot's index, term and configuration, without its data. */
     public static String snapshot(Snapshot snapshot) {
         return "Index:" + snapshot.index() + " Term:" + snapshot.term() + " ConfState:"
                 + confState(snapshot.metadata().confState());
     }
 
-    /** A configuration change with the names of its parts. */
+    /** Formats a configuration change with its field names. */
     public static String confChange(ConfChangeV2 change) {
         StringBuilder out =
                 new StringBuilder("transition:").append(change.transition().etcdName());
@@ -144,14 +152,17 @@ public final class Describe {
         return out.toString();
     }
 
-    /** Changes as scripts write them, {@code v1 l2 r3 u4}: a letter and a decimal id each. */
+    /**
+     * Formats the steps of a configuration change as in test scripts, each as a letter and a decimal ID, such as
+     * {@code v1 l2 r3 u4}.
+     */
     public static String changes(List<ConfChangeSingle> changes) {
         StringJoiner out = new StringJoiner(" ");
         changes.forEach(change -> out.add(change.type().letter() + Long.toUnsignedString(change.nodeId())));
         return out.toString();
     }
 
-    /** The sender or receiver of a message: a node's id in hexadecimal, or what the id stands for. */
+    /** Formats a message's sender or receiver: a node ID in hexadecimal, or the name of a special ID. */
     public static String target(long id) {
         if (id == RawNode.NONE) {
             return "None";
@@ -163,8 +174,8 @@ public final class Describe {
     }
 
     /**
-     * Bytes as a quoted string of the Go language ({@code %q}). Printable characters of valid UTF-8 stay as they are;
-     * what is printable is told by Unicode's categories as this JDK knows them.
+     * Formats bytes as a quoted string, like {@code %q} in Go. Printable UTF-8 characters, as defined by this JDK's
+     * Unicode categories, are not escaped.
      */
     public static String quote(byte[] bytes) {
         StringBuilder out = new StringBuilder(bytes.length + 2).append('"');
@@ -182,7 +193,7 @@ public final class Describe {
         return out.append('"').toString();
     }
 
-    /** The characters as {@link #quote(byte[])} prints their UTF-8 bytes. */
+    /** Formats the UTF-8 bytes of a string as a quoted string, like {@link #quote(byte[])}. */
     public static String quote(String text) {
         return quote(text.getBytes(UTF_8));
     }
@@ -283,7 +294,10 @@ public final class Describe {
         }
     }
 
-    /** Letters, marks, numbers, punctuation, symbols, and of all spaces the ordinary one. */
+    /**
+     * Checks whether Go prints a character unescaped: letters, marks, numbers, punctuation, symbols and the ASCII
+     * space.
+     */
     private static boolean isPrintable(int character) {
         return switch (Character.getType(character)) {
             case Character.CONTROL,
@@ -299,8 +313,8 @@ public final class Describe {
     }
 
     /**
-     * The character whose UTF-8 form begins at {@code at}, or {@link #MALFORMED}. By hand because the JDK's decoder
-     * does not say which bytes it replaced, and every malformed byte must be printed for itself.
+     * Decodes the UTF-8 character at the given offset, or returns {@link #MALFORMED}. The JDK's decoder is not used,
+     * because each malformed byte must be escaped individually.
      */
     private static int decode(byte[] bytes, int at) {
         int first = bytes[at];

@@ -1,6 +1,6 @@
 package dev.coracle.raft;
 
-/** Counts the ticks without a sign of life from a leader, against a limit that is partly random. */
+/** Counts the ticks since the last message from a leader, against a randomized election timeout. */
 final class ElectionTimer {
     private final int electionTicks;
     private final int minTicks;
@@ -8,10 +8,10 @@ final class ElectionTimer {
     private final RandomSource random;
     private int elapsedTicks;
 
-    /** Invariant: in [minTicks, maxTicks), unless a test set it. */
+    /** The current randomized timeout, which is in [minTicks, maxTicks) unless a test has set it. */
     private int limitTicks;
 
-    /** What the driver adds to every limit. */
+    /** An additional delay that the caller adds to every timeout. */
     private long delayTicks;
 
     ElectionTimer(RaftConfig config) {
@@ -22,13 +22,13 @@ final class ElectionTimer {
         limitTicks = minTicks;
     }
 
-    /** Starts anew with a new limit, so that split votes are rare and do not repeat (§5.2). */
+    /** Restarts the timer with a new random timeout, so that split votes are rare and do not repeat (§5.2). */
     void reset() {
         elapsedTicks = 0;
         limitTicks = minTicks + random.next(maxTicks - minTicks);
     }
 
-    /** Starts anew with the same limit: there was a sign of life, or an election begins. */
+    /** Restarts the timer with the same timeout, after a message from the leader or at the start of an election. */
     void restart() {
         elapsedTicks = 0;
     }
@@ -37,14 +37,14 @@ final class ElectionTimer {
         elapsedTicks++;
     }
 
-    /** Whether it is time to start an election. */
+    /** Checks whether the randomized timeout has expired, so that an election should start. */
     boolean isOver() {
         return elapsedTicks - delayTicks >= limitTicks;
     }
 
     /**
-     * Whether an election timeout has passed. NB: without the random part: no follower starts an election before this, so
-     * a leader that hears from a quorum within it is the only one (thesis §6.4.1).
+     * Checks whether the base election timeout, without its random part, has passed. No follower starts an election
+     * earlier, so a leader that hears from a quorum within this time is the only leader (thesis §6.4.1).
      */
     boolean isLeaseOver() {
         return elapsedTicks >= electionTicks;

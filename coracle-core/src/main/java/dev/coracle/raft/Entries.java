@@ -2,11 +2,13 @@ package dev.coracle.raft;
 
 import java.util.List;
 
-/** Sums and cuts over lists of entries. */
+/** Utilities for measuring, limiting and concatenating lists of entries. */
 final class Entries {
     private Entries() {}
 
-    /** The bytes by which messages and Readys are limited. */
+    /**
+     * Returns the total size of the entries, as counted against the size limits of messages and {@link Ready} batches.
+     */
     static long encodedSize(List<Entry> entries) {
         long size = 0;
         for (int i = 0; i < entries.size(); i++) {
@@ -23,7 +25,7 @@ final class Entries {
         return size;
     }
 
-    /** The longest prefix of at most {@code maxSize} encoded bytes, but at least the first entry. */
+    /** Returns the longest prefix that fits into {@code maxSize} encoded bytes, but at least the first entry. */
     static List<Entry> limit(List<Entry> entries, long maxSize) {
         long size = 0;
         for (int i = 0; i < entries.size(); i++) {
@@ -35,7 +37,7 @@ final class Entries {
         return entries;
     }
 
-    /** All of {@code head}, then all of {@code tail}. */
+    /** Returns the entries of {@code head} followed by those of {@code tail}. */
     static List<Entry> concat(List<Entry> head, List<Entry> tail) {
         if (head.isEmpty()) {
             return tail;

@@ -4,26 +4,29 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of the replicated log (§5.3). Immutable; it owns its bytes, and everybody who is shown them only reads.
+ * An immutable entry of the replicated log (§5.3). Its byte arrays are not copied, and must not be modified.
  *
- * <p>Data and context are absent ({@code null}) or present and possibly empty; the difference is kept on disk and wire.
- * The context is raft-rs's: etcd's dialect has none.
+ * <p>The data and the context may each be {@code null} or empty, and that difference is preserved on disk and on the
+ * wire. The context is an extension of raft-rs, which etcd does not have.
  */
 public final class Entry {
     private final long term;
     private final long index;
 
-    /** A {@link Kind}. A normal entry with a context, as most commands are, has only the context here, which saves an object. */
+    /**
+     * Either a {@link Kind}, or the context array of a normal entry with a context. The latter is the usual case for
+     * commands, and saves an object.
+     */
     private final Object kind;
 
     private final byte @Nullable [] data;
 
-    /** Kept, as a server sums up the sizes of the same entries several times. */
+    /** The cached encoded size, because a server adds up the sizes of the same entries repeatedly. */
     private final int encodedSize;
 
     /**
-     * Type and context behind one reference. All entries of a type that have no context share one: it makes each eight
-     * bytes smaller, and a server may hold millions.
+     * An entry's type and context in one object. Entries of the same type without a context share an instance, which
+     * saves eight bytes for each of possibly millions of entries.
      */
     private static final class Kind {
         private static final Kind REPLACING_REFUSED_CHANGE = new Kind(EntryType.NORMAL, null);
@@ -52,7 +55,7 @@ public final class Entry {
         }
     }
 
-    /** Takes ownership of {@code data} and {@code context}. */
+    /** Creates an entry with data and a context. The arrays are not copied, and must not be modified afterward. */
     public Entry(long term, long index, EntryType type, byte @Nullable [] data, byte @Nullable [] context) {
         this(term, index, Kind.of(type, context), data);
     }
@@ -65,77 +68,80 @@ public final class Entry {
         this.encodedSize = computeSize(term, index, type(), data, context());
     }
 
-    /** Takes ownership of {@code data}. */
+    /** Creates an entry without a context. The data is not copied, and must not be modified afterward. */
     public Entry(long term, long index, EntryType type, byte @Nullable [] data) {
         this(term, index, type, data, null);
     }
 
-    /** An entry yet without a place in the log, to be proposed. Takes ownership of {@code data}. */
+    /**
+     * Returns a normal entry without a term or index, to be proposed. The data is not copied, and must not be modified
+     * afterward.
+     */
     public static Entry normal(byte @Nullable [] data) {
         return new Entry(0, 0, EntryType.NORMAL, data);
     }
 
-    /** An empty entry that is appended in place of a configuration change that its leader refused. */
+    /** Returns the empty entry that a leader appends in place of a refused configuration change. */
     static Entry replacingRefusedChange() {
         return new Entry(0, 0, Kind.REPLACING_REFUSED_CHANGE, null);
     }
 
-    /** The same content at another place. */
+    /** Returns an entry with the same content and the given term and index. */
     public Entry at(long newTerm, long newIndex) {
         return new Entry(newTerm, newIndex, kind, data);
     }
 
-    /** The term in which a leader created it. */
+    /** Returns the term in which a leader created this entry. */
     public long term() {
         return term;
     }
 
-    /** Its place in the log, from 1. */
+    /** Returns this entry's position in the log, starting at 1. */
     public long index() {
         return index;
     }
 
-    /** What its data is. */
+    /** Returns whether this entry contains application data or a configuration change. */
     public EntryType type() {
         return kind instanceof Kind known ? known.type : EntryType.NORMAL;
     }
 
-    /** The data itself, not a copy: read only. */
+    /** Returns this entry's data, or null if it has none. The array is not a copy, and must not be modified. */
     public byte @Nullable [] data() {
         return data;
     }
 
-    /** The context itself, not a copy: read only. */
+    /** Returns this entry's context, or null if it has none. The array is not a copy, and must not be modified. */
     public byte @Nullable [] context() {
         return kind instanceof Kind known ? known.context : (byte[]) kind;
     }
 
-    /** The term and index. */
+    /** Returns this entry's term and index, which identify it. */
     public EntryId id() {
         return new EntryId(term, index);
     }
 
-    /** The number of bytes of data, the payload size by which proposals and in-flight messages are counted. */
+    /** Returns the length of this entry's data, which counts against the limits for uncommitted and in-flight bytes. */
     public int payloadSize() {
         return data == null ? 0 : data.length;
     }
 
-    /** Tells whether it carries no data. */
+    /** Returns true if this entry's data is absent or empty. */
     public boolean isEmpty() {
         return payloadSize() == 0;
     }
 
     /**
-     * The size in bytes of the protobuf encoding: term and index always, the type only of configuration changes, data and
-     * context where present. Files and streams may write it differently.
+     * Returns the size of this entry's protobuf encoding in bytes. It includes the term and index, the type if this is
+     * a configuration change, and any data and context. A particular file or wire format may differ slightly.
      */
     public int encodedSize() {
         return encodedSize;
     }
 
     /**
-     * The size by which messages and Readys are limited. NB: etcd's leader writes the type of the empty entry that replaces
-     * a refused configuration change, which is two bytes; stored and sent it is like any other empty entry.
+     * Returns the size that counts against the limits of messages and {@link Ready} batches. To match etcd, the empty
+     * entry that replaces a refused configuration change counts two extra bytes for its type.
      */
     int limitedSize() {
         return kind == Kind.REPLACING_REFUSED_CHANGE ? encodedSize + 2 : encodedSize;
@@ -175,7 +181,7 @@ public final class Entry {
         return 31 * (31 * Long.hashCode(term) + Long.hashCode(index)) + Arrays.hashCode(data);
     }
 
-    /** Term, index, type and the number of bytes; never the bytes themselves. */
+    /** Returns this entry's term, index, type and data length, but never the data itself. */
     @Override
     public String toString() {
         return term + "/" + index + " " + type().etcdName() + " " + payloadSize() + " bytes";

@@ -1,14 +1,15 @@
 package dev.coracle.raft;
 
 /**
- * What entries of the log are read for: to be sent to a member, or to be applied. Storage that has to fetch them first
- * answers later by handing this back to {@link RawNode#entriesFetched}.
+ * Identifies why log entries are being read: to send them to a member, or to apply them. A storage that loads entries
+ * asynchronously passes this object to {@link RawNode#entriesFetched} when they are available.
  *
- * @param to the member, or {@link RawNode#APPLY_THREAD}
- * @param term the term of the leader that asked, in any other the answer comes too late; 0 for entries to be applied
- * @param all whether everything that the member lacks is to be sent, else one append
+ * @param to the member to send the entries to, or {@link RawNode#APPLY_THREAD}
+ * @param term the leader's term at the time of the request, so that an outdated fetch is ignored; 0 for entries to
+ *     apply
+ * @param all whether to send all entries that the member is missing, rather than a single append
  */
 public record EntryFetch(long to, long term, boolean all) {
-    /** Committed entries that are to be applied. */
+    /** The fetch for committed entries that are waiting to be applied. */
     public static final EntryFetch TO_APPLY = new EntryFetch(RawNode.APPLY_THREAD, 0, true);
 }

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.RandomAccess;
 
 /**
- * An immutable view of consecutive entries in an array. The owner of the array may write behind the view, and never
- * inside it.
+ * An immutable view of consecutive entries in an array. The array's owner may append after the viewed range, but must
+ * not modify it.
  */
 final class EntrySlice extends AbstractList<Entry> implements RandomAccess {
     private final Entry[] array;

@@ -1,12 +1,12 @@
 package dev.coracle.raft;
 
-/** What an entry's data is. Ordinals are the numbers on the wire. */
+/** The kind of data in a log entry. The ordinals are the numbers on the wire. */
 public enum EntryType {
-    /** The application's bytes, or nothing (the first entry of a leader's term). */
+    /** An entry with application data, or the empty entry that a new leader appends. */
     NORMAL("EntryNormal"),
-    /** A {@link ConfChange}: one change at a time. */
+    /** An entry that contains a {@link ConfChange}, which changes a single node. */
     CONF_CHANGE("EntryConfChange"),
-    /** A {@link ConfChangeV2}: any number of changes, through a joint configuration where needed. */
+    /** An entry that contains a {@link ConfChangeV2}, which may change several nodes through a joint configuration. */
     CONF_CHANGE_V2("EntryConfChangeV2");
 
     private final String etcdName;
@@ -15,7 +15,7 @@ public enum EntryType {
         this.etcdName = etcdName;
     }
 
-    /** The name that etcd prints. */
+    /** Returns the name that etcd uses for this constant in logs and status output. */
     public String etcdName() {
         return etcdName;
     }

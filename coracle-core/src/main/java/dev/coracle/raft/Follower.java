@@ -2,12 +2,12 @@ package dev.coracle.raft;
 
 import java.util.List;
 
-/** The role that answers leaders and candidates, and waits (§5.2, §5.3). */
+/** The follower role, which responds to leaders and candidates (§5.2, §5.3). */
 final class Follower extends Role {
     /**
-     * The least index of the snapshot that this follower has asked for; 0 if none. While it waits it takes no appends:
-     * the snapshot replaces the log, and must not take with it what was acknowledged behind it. The wish ends with the
-     * role, and so with the term, as a new leader may never come to have a snapshot that is new enough.
+     * The minimum index of the snapshot that this follower has requested, or 0. While it waits, the follower accepts no
+     * appends, because the snapshot would discard entries acknowledged meanwhile. The request ends with the term,
+     * because a new leader may never have a recent enough snapshot.
      */
     private long requestedSnapshot;
 
@@ -46,7 +46,7 @@ final class Follower extends Role {
                 forgetLeader();
                 yield StepOutcome.OK;
             }
-            // Late answers to what this server asked in another role, and orders for a leader.
+            // Ignore late responses to requests from an earlier role, and messages that only a leader handles.
             case BEAT,
                     APPEND_REPLY,
                     VOTE_REPLY,
@@ -72,7 +72,7 @@ final class Follower extends Role {
                     "%x not forwarding to leader %x at term %d; dropping proposal", server.id, leader, server.term());
             return Proposal.of(ProposalOutcome.DROPPED_NOT_LEADER);
         }
-        // A copy: the message is sent later, and the list is the caller's, who may use it again.
+        // Copy the list, because the message is sent later and the caller may reuse the list.
         server.send(new Message.Propose(server.orSelf(message.from()), leader, List.copyOf(message.entries())));
         return Proposal.of(ProposalOutcome.FORWARDED);
     }
@@ -84,7 +84,8 @@ final class Follower extends Role {
             sendSnapshotRequest();
             return StepOutcome.OK;
         }
-        // Everything committed is the same on the leader; the rest of what it sends may be as well, and comes again.
+        // The append starts below the commit index. Acknowledge the committed entries, which must match the leader's;
+        // it will resend the rest.
         if (message.index() < raftLog.committed()) {
             raftLog.checkCommitted(message.logTerm(), message.index(), message.entries());
             acknowledge(message.from(), raftLog.committed());
@@ -115,9 +116,9 @@ final class Follower extends Role {
     }
 
     /**
-     * Rejects an append, with a hint that lets the leader skip what cannot match: the highest entry here that is not
-     * newer than the leader's at the rejected index. Whatever lies between has a higher term here than the leader had
-     * written by then, and so is not in its log.
+     * Rejects an append, with a hint that lets the leader skip entries that cannot match. The hint is the last local
+     * entry whose term is at most the leader's term at the rejected index. Later entries have a higher term, and so
+     * cannot be in the leader's log.
      */
     private void reject(Message.Append message) {
         RaftLog raftLog = server.raftLog;
@@ -183,7 +184,7 @@ final class Follower extends Role {
         server.log.info(
                 "%x [term %d] received MsgTimeoutNow from %x and starts an election to get leadership.",
                 server.id, server.term(), message.from());
-        // Never a pre-vote: the leader wants to be disturbed (thesis §3.10).
+        // Skip the pre-vote, because the leader itself requested this election (thesis §3.10).
         server.startElection(Server.Campaign.TRANSFER);
         return StepOutcome.OK;
     }
@@ -208,7 +209,7 @@ final class Follower extends Role {
             server.addReadState(message.index(), message.entries().get(0));
         }
         if (server.config.shareCommit) {
-            // What the leader has committed in its term, if it is here.
+            // The read index is committed in the leader's term, so commit it here too if the entry is present.
             server.raftLog.maybeCommit(message.term(), message.index());
         }
         return StepOutcome.OK;
@@ -217,7 +218,7 @@ final class Follower extends Role {
     @Override
     RequestOutcome forgetLeader() {
         if (server.config.readOnlyOption == ReadOnlyOption.LEASE_BASED) {
-            // The leader's lease counts on this follower's not voting.
+            // With lease reads, the leader relies on this follower not voting for another server.
             server.log.error("ignoring MsgForgetLeader due to ReadOnlyLeaseBased");
             return RequestOutcome.LEASE;
         }
@@ -230,8 +231,8 @@ final class Follower extends Role {
     }
 
     /**
-     * Asks the leader for a snapshot of everything that is in the log now. The log must end in the leader's own term:
-     * then the leader can commit all of it, and a snapshot of it comes to be.
+     * Asks the leader for a snapshot that covers this follower's whole log. The log must end in the leader's term,
+     * which guarantees that the leader can commit all of it and create such a snapshot.
      */
     @Override
     RequestOutcome requestSnapshot() {
@@ -253,7 +254,7 @@ final class Follower extends Role {
         return RequestOutcome.FORWARDED;
     }
 
-    /** Lost requests do not matter: it is sent again in answer to each append and heartbeat. */
+    /** Sends the snapshot request. It may be lost, because it is repeated in response to every append and heartbeat. */
     private void sendSnapshotRequest() {
         long leader = server.leader();
         if (leader == RawNode.NONE) {

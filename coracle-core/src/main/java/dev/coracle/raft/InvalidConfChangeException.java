@@ -1,10 +1,13 @@
 package dev.coracle.raft;
 
-/** A configuration change does not fit the configuration; nothing was changed. The text says why, in etcd's words. */
+/**
+ * Thrown if a configuration change is invalid for the current configuration, which stays unchanged. The message matches
+ * etcd's.
+ */
 public final class InvalidConfChangeException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    /** With the reason. */
+    /** Creates an exception with the given detail message. */
     public InvalidConfChangeException(String message) {
         super(message);
     }

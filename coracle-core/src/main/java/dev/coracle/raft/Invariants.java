@@ -4,7 +4,7 @@ import dev.coracle.raft.tracker.Progress;
 import dev.coracle.raft.tracker.ProgressState;
 import dev.coracle.raft.tracker.ProgressTracker;
 
-/** What must hold of a server between two calls. Run by tests and simulations after every step. */
+/** Checks the invariants that must hold for a server between calls. Tests and simulations run it after every step. */
 final class Invariants {
     private Invariants() {}
 

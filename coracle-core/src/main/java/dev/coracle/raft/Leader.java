@@ -12,32 +12,36 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The role that appends proposals, replicates them and answers reads (§5.3, thesis §6.4). What goes to whom is its
- * {@link Replicator}'s matter; here are proposals, the quorum check, leadership transfer, reads and configuration changes.
+ * The leader role (§5.3, thesis §6.4). It handles proposals, reads, the quorum check, leadership transfer and
+ * configuration changes, and delegates log replication to its {@link Replicator}.
  */
 final class Leader extends Role {
-    /** How many reads may wait, be it for the first commit of the term or for a quorum; more are as lost messages. */
+    /**
+     * The maximum number of reads that may wait for the term's first commit or for a quorum. Further reads are dropped.
+     */
     static final int MAX_WAITING_READS = 4096;
 
     private final ProgressTracker tracker;
     private final Replicator replicator;
     private final ReadIndexQueue reads = new ReadIndexQueue();
 
-    /** Reads that came before an entry of this term was committed: until then the commit index may be behind (§8). */
+    /**
+     * Reads that arrived before an entry of this term was committed. Until then, the commit index may be outdated (§8).
+     */
     private final ArrayDeque<Message.ReadIndex> earlyReads = new ArrayDeque<>();
 
-    /** Whom leadership is handed to; proposals are dropped meanwhile. */
+    /** The target of a leadership transfer in progress, during which proposals are dropped. */
     private long transferee = RawNode.NONE;
 
     /**
-     * No configuration change may be proposed before this index is applied: the newest one's, or, since an earlier
-     * leader may have left one behind, the last index at the election.
+     * The index that must be applied before another configuration change may be proposed. It is the index of the latest
+     * change, or initially the last index at the election, because an earlier leader may have left a change in the log.
      */
     private long pendingConfIndex;
 
     /**
-     * Payload bytes of entries that are not applied, or not handed out, as the configuration says. Counted from 0 at the
-     * election, so it may be too low; never below 0.
+     * The payload size of the entries that count against the limit for uncommitted data. It starts at 0 at the
+     * election, so it may be too low, but is never negative.
      */
     private long uncommittedSize;
 
@@ -92,7 +96,7 @@ final class Leader extends Role {
                 server.step(new Message.CheckQuorum());
             }
             if (isInOffice() && transferee != RawNode.NONE) {
-                // The transferee had its time (thesis §3.10).
+                // Abort the leadership transfer, because it has timed out (thesis §3.10).
                 transferee = RawNode.NONE;
             }
         }
@@ -140,7 +144,7 @@ final class Leader extends Role {
                 yield StepOutcome.OK;
             }
             case FORGET_LEADER -> StepOutcome.OK;
-            // Nothing for a leader; the log tells of those that come from no member.
+            // A leader ignores these messages, but logs any that come from a non-member.
             case APPEND, HEARTBEAT, INSTALL_SNAPSHOT, VOTE_REPLY, PRE_VOTE_REPLY, TIMEOUT_NOW, READ_INDEX_REPLY -> {
                 progressOf(message);
                 yield StepOutcome.OK;
@@ -168,7 +172,7 @@ final class Leader extends Role {
             return Proposal.of(ProposalOutcome.DROPPED_MALFORMED);
         }
         if (tracker.get(server.id) == null) {
-            // Removed, and leading only until the others have elected somebody.
+            // This leader has been removed, and only remains in office until the others elect a successor.
             return Proposal.of(ProposalOutcome.DROPPED_NOT_MEMBER);
         }
         if (transferee != RawNode.NONE) {
@@ -242,8 +246,8 @@ final class Leader extends Role {
     }
 
     /**
-     * Appends the entry that begins a term: only when it commits are the entries of earlier terms committed with it
-     * (§5.4.2), and reads may be answered (§8).
+     * Appends the empty entry that starts a leader's term. Entries of earlier terms are committed (§5.4.2), and reads
+     * are served (§8), only once it is committed.
      */
     void appendEmptyEntry() {
         long index = server.raftLog.lastIndex() + 1;
@@ -251,10 +255,13 @@ final class Leader extends Role {
         Check.that(appended, "empty entry was dropped");
     }
 
-    /** Appends entries that have their place, unless too many bytes wait already. Their acknowledgement follows. */
+    /**
+     * Appends entries that already have their term and index, and queues the leader's own acknowledgment. Returns false
+     * if the limit for uncommitted data would be exceeded.
+     */
     private boolean append(List<Entry> entries) {
         long size = Entries.payloadSize(entries);
-        // The first proposal passes whatever its size, and so do empty entries: somebody must be able to make progress.
+        // Always accept the first proposal and empty entries, so that the limit cannot block progress.
         if (uncommittedSize > 0 && size > 0 && uncommittedSize + size > server.config.maxUncommittedSize) {
             server.log.warn(
                     "%x appending new entries to log would exceed uncommitted entry size limit; dropping proposal",
@@ -263,7 +270,8 @@ final class Leader extends Role {
         }
         uncommittedSize += size;
         long last = server.raftLog.append(entries);
-        // To ourselves: counted when it comes back, after the entries are durable here (thesis §10.2.1).
+        // Send the acknowledgment to this server itself. It is delivered, and counted, once the entries are durable
+        // (thesis §10.2.1).
         server.send(Message.AppendReply.accepted(server.id, server.id, server.term(), last));
         return true;
     }
@@ -294,14 +302,14 @@ final class Leader extends Role {
         return uncommittedSize;
     }
 
-    // ---- answers
+    // ---- responses
 
     private StepOutcome onAppendReply(Message.AppendReply message) {
         Progress progress = progressOf(message);
         if (progress == null || !replicator.onAppendReply(message, progress)) {
             return StepOutcome.OK;
         }
-        // The reply brought the member forward.
+        // The response advanced the member's match index.
         if (replicator.maybeCommit()) {
             answerEarlyReads();
             if (tellsCommitsAtOnce()) {
@@ -318,12 +326,17 @@ final class Leader extends Role {
         return StepOutcome.OK;
     }
 
-    /** Whether a new commit index is worth an append of its own. A configuration change is, since others wait for it. */
+    /**
+     * Checks whether a new commit index is broadcast immediately. That is always so while a configuration change is
+     * pending, because other members wait for it.
+     */
     private boolean tellsCommitsAtOnce() {
         return !server.tuning.skipBroadcastCommit || pendingConfIndex > server.raftLog.applied();
     }
 
-    /** Commits what other members or another way of counting allow, and tells whether there was anything. */
+    /**
+     * Recomputes the commit index after a change of the members or of the commit rule, and returns true if it advanced.
+     */
     boolean recount() {
         if (!replicator.maybeCommit()) {
             return false;
@@ -349,7 +362,7 @@ final class Leader extends Role {
     }
 
     private StepOutcome onCheckQuorum() {
-        // Members that were heard from since the last check; a leader always hears itself.
+        // Check whether a quorum has responded since the last check. The leader itself always counts as active.
         boolean active = server.configuration().voteResult(voter -> {
                     Progress progress = tracker.get(voter);
                     return progress != null && progress.recentlyActive() ? 1 : -1;
@@ -385,7 +398,7 @@ final class Leader extends Role {
     }
 
     private void answerEarlyReads() {
-        // A commit by counting is one of the own term.
+        // The commit index has advanced, so an entry of this term is committed and the early reads can start.
         while (!earlyReads.isEmpty()) {
             startRead(earlyReads.remove());
         }
@@ -447,7 +460,7 @@ final class Leader extends Role {
             return RequestOutcome.IS_LEADER;
         }
         server.log.info("%x [term %d] starts to transfer leadership to %x", server.id, server.term(), wanted);
-        // The transfer has one election timeout.
+        // Restart the timer, because the transfer times out after one election timeout.
         server.electionTimer.restart();
         transferee = wanted;
         if (progress.match() == server.raftLog.lastIndex()) {
@@ -477,14 +490,17 @@ final class Leader extends Role {
 
     // ---- configuration
 
-    /** Whether the automatic way out of a joint configuration may be proposed: the change that entered it is applied. */
+    /**
+     * Checks whether the change that entered the joint configuration has been applied, so that leaving it may be
+     * proposed.
+     */
     boolean mayLeaveJoint() {
         return server.raftLog.applied() >= pendingConfIndex;
     }
 
     void proposeToLeaveJoint() {
-        // Without data, so that the limit on uncommitted bytes cannot refuse it. If something else does, the next
-        // applied entry brings us here again.
+        // The entry has no data, so the limit on uncommitted bytes cannot reject it. If it is dropped for another
+        // reason, this is retried after the next applied entry.
         Entry leave = new Entry(0, 0, EntryType.CONF_CHANGE_V2, null);
         Proposal proposal = propose(new Message.Propose(RawNode.NONE, RawNode.NONE, List.of(leave)));
         if (proposal.outcome().isAccepted()) {
@@ -496,14 +512,15 @@ final class Leader extends Role {
         }
     }
 
-    /** Deals with a configuration that has just come into force. */
+    /** Updates the leader's state after a configuration change has taken effect. */
     void configurationChanged(List<MemberChange> changes) {
         tracker.apply(changes, server.raftLog.lastIndex());
         Configuration configuration = server.configuration();
         boolean demoted =
                 !configuration.isMember(server.id) || configuration.learners().contains(server.id);
         if (demoted) {
-            // It leads on, not counting itself, until others take over, unless told to give up at once (thesis §4.2.2).
+            // A removed leader stays in office, without counting its own vote, unless it is configured to step down
+            // (thesis §4.2.2).
             if (server.config.stepDownOnRemoval) {
                 server.becomeFollower(server.term(), RawNode.NONE);
             }
@@ -522,12 +539,12 @@ final class Leader extends Role {
         }
     }
 
-    /** How a member is printed. */
+    /** Formats a member's progress for log messages. */
     static String describe(Server server, long id, Progress progress) {
         return progress.describe(server.configuration().learners().contains(id));
     }
 
-    /** A copy of what is known of each member. */
+    /** Returns a copy of each member's replication progress. */
     List<Status.PeerProgress> progress() {
         List<Status.PeerProgress> all = new ArrayList<>(tracker.size());
         for (int i = 0; i < tracker.size(); i++) {

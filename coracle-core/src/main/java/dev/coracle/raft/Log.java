@@ -5,8 +5,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the core's log lines. Texts are etcd's, since the conformance scripts compare them. A text is built when the
- * line is written and only if it is wanted; it must show the state of that moment.
+ * Writes the Raft core's log messages. The texts match etcd's, because the conformance scripts compare them. A message
+ * is formatted immediately, so that it shows the current state, and only if its level is enabled.
  */
 final class Log {
     private final RaftLogger logger;

@@ -5,45 +5,43 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log that lives in memory: for tests, for simulation, and beside a write-ahead log whose content fits into memory.
- * Not thread safe: it belongs to the thread that drives the core.
- *
- * <p>Nothing limits what is appended; {@link #compact} makes room.
+ * An in-memory implementation of {@link Storage}, for tests, simulations, or use with a write-ahead log whose contents
+ * fit in memory. Its size is unbounded, so call {@link #compact} regularly. This class is not thread-safe, and must be
+ * used by the thread that drives the core.
  */
 public final class MemoryStorage implements Storage {
     private HardState hardState = HardState.EMPTY;
     private Snapshot snapshot = Snapshot.EMPTY;
 
-    /** What {@link #entries} begins behind: the last entry that was compacted, or 0/0. */
+    /** The ID of the last compacted entry, which precedes {@link #entries}, or 0/0. */
     private EntryId compacted = new EntryId(0, 0);
 
     /**
-     * The entries from {@code compacted.index() + 1} on, {@link #count} of them. Slots below the count are never
-     * written again, since the lists that were given out look into this array: what truncates or compacts takes a new
-     * one.
+     * The {@link #count} entries from index {@code compacted.index() + 1} on. Used slots are never overwritten, because
+     * returned lists are views of this array; truncation and compaction allocate a new one.
      */
     private Entry[] entries = {};
 
     private int count;
 
-    /** An empty log. */
+    /** Creates an empty storage. */
     public MemoryStorage() {}
 
-    /** The hard state, as last set. */
+    /** Returns the hard state that was last set. */
     public HardState hardState() {
         return hardState;
     }
 
-    /** Replaces the hard state. */
+    /** Stores the given hard state. */
     public void setHardState(HardState hardState) {
         this.hardState = hardState;
     }
 
     /**
-     * Replaces the whole log by a snapshot. One at index 0 sets nothing but the configuration that a new cluster begins
-     * with.
+     * Replaces the whole log with a snapshot. A snapshot at index 0 only sets the initial configuration of a new
+     * cluster.
      *
-     * @return false, with nothing changed, if the snapshot here is as new
+     * @return false, without any change, if the stored snapshot is at least as recent
      */
     public boolean applySnapshot(Snapshot newer) {
         if (snapshot.index() != 0 && snapshot.index() >= newer.index()) {
@@ -57,12 +55,12 @@ public final class MemoryStorage implements Storage {
     }
 
     /**
-     * Makes a snapshot the newest one; the entries that it covers stay until {@link #compact}.
+     * Creates and stores a snapshot. The entries that it covers remain until {@link #compact} is called.
      *
-     * @param index the last index that it covers, which must be in the log
-     * @param confState the configuration at {@code index}, or {@code null} for that of the snapshot before
-     * @param data the state of the application
-     * @return the snapshot, or {@code null}, with nothing changed, if the one before is as new
+     * @param index the last index that the snapshot covers, which must be in the log
+     * @param confState the configuration at {@code index}, or {@code null} to keep that of the previous snapshot
+     * @param data the application's state
+     * @return the snapshot, or {@code null}, without any change, if the stored snapshot is at least as recent
      */
     public @Nullable Snapshot createSnapshot(long index, @Nullable ConfState confState, Bytes data) {
         if (index <= snapshot.index()) {
@@ -76,10 +74,10 @@ public final class MemoryStorage implements Storage {
     }
 
     /**
-     * Drops the entries up to {@code index}, which must be in the log. No entry should be dropped that no snapshot
-     * covers.
+     * Discards the entries up to and including {@code index}, which must be in the log and should be covered by a
+     * snapshot.
      *
-     * @return false, with nothing changed, if they are gone already
+     * @return false, without any change, if those entries have already been discarded
      */
     public boolean compact(long index) {
         if (index <= compacted.index()) {
@@ -89,15 +87,15 @@ public final class MemoryStorage implements Storage {
         EntryId newCompacted = new EntryId(term(index), index);
         int from = position(index + 1);
         count -= from;
-        // With room to spare, or the next append would copy them again.
+        // Leave spare capacity, so that the next append does not copy the entries again.
         entries = Arrays.copyOfRange(entries, from, (int) Math.min(from + 2L * count, Integer.MAX_VALUE - 8));
         compacted = newCompacted;
         return true;
     }
 
     /**
-     * Writes consecutive entries to the log, in place of all that is there from the first one on. What is compacted
-     * already is skipped.
+     * Appends consecutive entries, replacing any existing entries from the first one's index on. Entries that have
+     * already been compacted are skipped.
      */
     public void append(List<Entry> appended) {
         checkConsecutive(appended);

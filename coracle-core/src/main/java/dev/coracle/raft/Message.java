@@ -3,80 +3,81 @@ package dev.coracle.raft;
 import java.util.List;
 
 /**
- * What servers, and a server's own threads, say to each other. One immutable record a type, carrying only its own
- * fields; the accessors here answer with the zero value for what a type does not carry. The records hold the union of
- * what etcd's and raft-rs's dialects know; a field of the other dialect is zero.
+ * A message between Raft servers, or between a server and its own storage and apply threads. Each message type is an
+ * immutable record with only its own fields, and the accessors of this interface return zero values for fields that a
+ * type lacks. The records include the fields of both etcd and raft-rs; fields that the cluster's protocol does not use
+ * are zero.
  */
 public sealed interface Message {
-    /** The kind of message. */
+    /** Returns the type of this message. */
     MessageType type();
 
-    /** The sender, or {@link RawNode#NONE} for one that a server tells itself. */
+    /** Returns the sender's ID, or {@link RawNode#NONE} for a message that a server generates for itself. */
     default long from() {
         return RawNode.NONE;
     }
 
-    /** The receiver. */
+    /** Returns the receiver's ID. */
     default long to() {
         return RawNode.NONE;
     }
 
-    /** The sender's term, or 0 for messages that are valid in any term. */
+    /** Returns the sender's term, or 0 for a message that is valid in any term. */
     default long term() {
         return 0;
     }
 
-    /** A term of the log; of which entry depends on the type. */
+    /** Returns the term of a log entry. Which entry it refers to depends on the message type. */
     default long logTerm() {
         return 0;
     }
 
-    /** An index of the log; of which entry depends on the type. */
+    /** Returns the index of a log entry. Which entry it refers to depends on the message type. */
     default long index() {
         return 0;
     }
 
-    /** Entries, ascending without gaps where they have an index. */
+    /** Returns the entries that this message carries. If they have indexes, those are consecutive. */
     default List<Entry> entries() {
         return List.of();
     }
 
-    /** The sender's commit index. */
+    /** Returns the sender's commit index, or 0 if this message does not carry one. */
     default long commit() {
         return 0;
     }
 
-    /** The snapshot, or {@link Snapshot#EMPTY}. */
+    /** Returns the snapshot that this message carries, or {@link Snapshot#EMPTY}. */
     default Snapshot snapshot() {
         return Snapshot.EMPTY;
     }
 
-    /** Whether the answer is no. */
+    /** Returns true if this message is a response that rejects its request. */
     default boolean reject() {
         return false;
     }
 
-    /** With a rejection, where the logs may agree. */
+    /** Returns, for a rejected append, the highest index at which the follower's log may match the leader's. */
     default long rejectHint() {
         return 0;
     }
 
-    /** Bytes that an answer brings back. */
+    /** Returns the opaque bytes that the receiver echoes in its response. */
     default Bytes context() {
         return Bytes.EMPTY;
     }
 
-    /** The vote to be stored. */
+    /** Returns the vote to persist, for a message to the storage thread. */
     default long vote() {
         return RawNode.NONE;
     }
 
-    /** What is to be sent once the message's work is done. */
+    /** Returns the messages to deliver after the storage or apply thread has completed this message's work. */
     default List<Message> responses() {
         return List.of();
     }
 
-    /** The local order to start an election. */
+    /** A local message that makes the server start an election. */
     record Hup() implements Message {
         @Override
         public MessageType type() {
@@ -84,7 +85,7 @@ public sealed interface Message {
         }
     }
 
-    /** The local order to send heartbeats. */
+    /** A local message that makes the leader send heartbeats. */
     record Beat() implements Message {
         @Override
         public MessageType type() {
@@ -92,7 +93,10 @@ public sealed interface Message {
         }
     }
 
-    /** Entries without term and index, for the leader to append. Carries no term, so that it can be forwarded. */
+    /**
+     * A proposal of entries for the leader to append. The entries have no term or index yet. The message has no term
+     * either, so that it can be forwarded.
+     */
     record Propose(long from, long to, List<Entry> entries) implements Message {
         @Override
         public MessageType type() {
@@ -101,15 +105,15 @@ public sealed interface Message {
     }
 
     /**
-     * AppendEntries (§5.3).
+     * The AppendEntries request, with which a leader replicates log entries (§5.3).
      *
-     * @param index the index of the entry before the first of {@code entries} (prevLogIndex)
+     * @param index the index of the entry that precedes {@code entries} (prevLogIndex)
      * @param logTerm the term of that entry (prevLogTerm)
      * @param commit the leader's commit index
      */
     record Append(long from, long to, long term, long logTerm, long index, List<Entry> entries, long commit)
             implements Message {
-        /** The same append with other entries behind the same place. */
+        /** Returns a copy of this append with different entries and commit index, after the same preceding entry. */
         Append with(List<Entry> newEntries, long newCommit) {
             return new Append(from, to, term, logTerm, index, newEntries, newCommit);
         }
@@ -121,14 +125,14 @@ public sealed interface Message {
     }
 
     /**
-     * The answer to {@link Append} and {@link InstallSnapshot}.
+     * A follower's response to {@link Append} or {@link InstallSnapshot}.
      *
-     * @param index accepted: the last index that is the same as the leader's; rejected: the index that was rejected
-     * @param rejectHint rejected: the follower's guess where the logs may agree
-     * @param logTerm rejected: the follower's term at the hint, 0 if it has none
-     * @param commit the follower's commit index (raft-rs)
-     * @param requestSnapshot with a rejection, the index that the snapshot must have reached which the follower asks for
-     *     in place of entries (raft-rs)
+     * @param index if accepted, the last index that matches the leader's log; if rejected, the rejected index
+     * @param rejectHint if rejected, the highest index at which the logs may match
+     * @param logTerm if rejected, the follower's term at the hinted index, or 0 if it has none
+     * @param commit the follower's commit index (raft-rs only)
+     * @param requestSnapshot if the follower requests a snapshot instead of entries, the minimum index of that snapshot
+     *     (raft-rs only)
      */
     record AppendReply(
             long from,
@@ -141,17 +145,17 @@ public sealed interface Message {
             long commit,
             long requestSnapshot)
             implements Message {
-        /** Accepts everything up to {@code index}. */
+        /** Returns a response that acknowledges all entries up to and including {@code index}. */
         public static AppendReply accepted(long from, long to, long term, long index) {
             return new AppendReply(from, to, term, index, false, 0, 0, 0, 0);
         }
 
-        /** Rejects an append after {@code index}. */
+        /** Returns a response that rejects the append whose preceding entry is at {@code index}. */
         public static AppendReply rejected(long from, long to, long term, long index, long hint, long hintTerm) {
             return new AppendReply(from, to, term, index, true, hint, hintTerm, 0, 0);
         }
 
-        /** The same answer, with the follower's commit index. */
+        /** Returns a copy of this response that carries the follower's commit index. */
         AppendReply withCommit(long commitIndex) {
             return new AppendReply(from, to, term, index, reject, rejectHint, logTerm, commitIndex, requestSnapshot);
         }
@@ -162,23 +166,29 @@ public sealed interface Message {
         }
     }
 
-    /** What a vote and a pre-vote request have in common. */
+    /** A request for a vote or a pre-vote. */
     sealed interface VoteRequest extends Message {
-        /** Whether a leader asked the candidate to take over, which outweighs its lease (thesis §3.10). */
+        /**
+         * Returns true if the leader asked the candidate to take over, in which case voters ignore the leader's lease
+         * (thesis §3.10).
+         */
         boolean leaderTransfer();
 
-        /** The term at {@link #commit} (raft-rs). */
+        /** Returns the term of the entry at the candidate's {@link #commit} index (raft-rs only). */
         long commitTerm();
 
-        /** The candidate's priority (raft-rs). */
+        /** Returns the candidate's election priority (raft-rs only). */
         long priority();
 
-        /** A request for a vote, or for a pre-vote. */
+        /** Creates a vote or pre-vote request for a candidate whose log ends with the entry {@code last}. */
         static VoteRequest of(boolean preVote, long from, long to, long term, EntryId last, boolean leaderTransfer) {
             return of(preVote, from, to, term, last, leaderTransfer, EntryId.NONE, 0);
         }
 
-        /** A request that also carries the candidate's {@code commit}, which is 0/0 if it is not sent. */
+        /**
+         * Creates a vote or pre-vote request that also carries the candidate's priority and last committed entry. Pass
+         * 0/0 as {@code commit} to omit the latter.
+         */
         static VoteRequest of(
                 boolean preVote,
                 long from,
@@ -197,17 +207,20 @@ public sealed interface Message {
         }
     }
 
-    /** What the answers to a vote and a pre-vote request have in common. */
+    /** A response to a vote or pre-vote request. */
     sealed interface VoteResponse extends Message {
-        /** The term at {@link #commit} (raft-rs). */
+        /** Returns the term of the entry at the voter's {@link #commit} index (raft-rs only). */
         long commitTerm();
 
-        /** An answer to a vote request, or to a pre-vote request. */
+        /** Creates a response that grants or rejects a vote or pre-vote. */
         static VoteResponse of(boolean preVote, long from, long to, long term, boolean reject) {
             return of(preVote, from, to, term, reject, EntryId.NONE);
         }
 
-        /** An answer that also carries the voter's {@code commit}, which is 0/0 if it is not sent. */
+        /**
+         * Creates a vote or pre-vote response that also carries the voter's last committed entry. Pass 0/0 as
+         * {@code commit} to omit it.
+         */
         static VoteResponse of(boolean preVote, long from, long to, long term, boolean reject, EntryId commit) {
             return preVote
                     ? new PreVoteReply(from, to, term, reject, commit.index(), commit.term())
@@ -215,7 +228,7 @@ public sealed interface Message {
         }
     }
 
-    /** RequestVote (§5.2). {@code index} and {@code logTerm} are those of the candidate's last entry. */
+    /** The RequestVote request (§5.2). {@code index} and {@code logTerm} identify the candidate's last log entry. */
     record Vote(
             long from,
             long to,
@@ -233,7 +246,7 @@ public sealed interface Message {
         }
     }
 
-    /** The answer to {@link Vote}. */
+    /** The response to a {@link Vote} request, which grants or rejects the vote. */
     record VoteReply(long from, long to, long term, boolean reject, long commit, long commitTerm)
             implements VoteResponse {
         @Override
@@ -242,7 +255,7 @@ public sealed interface Message {
         }
     }
 
-    /** InstallSnapshot (§7). */
+    /** The InstallSnapshot request, with which a leader sends a snapshot to a lagging follower (§7). */
     record InstallSnapshot(long from, long to, long term, Snapshot snapshot) implements Message {
         @Override
         public MessageType type() {
@@ -250,7 +263,9 @@ public sealed interface Message {
         }
     }
 
-    /** A sign of life. {@code commit} never exceeds what the receiver is known to have. */
+    /**
+     * A leader's heartbeat. Its {@code commit} index never exceeds the last index that the receiver is known to have.
+     */
     record Heartbeat(long from, long to, long term, long commit, Bytes context) implements Message {
         @Override
         public MessageType type() {
@@ -258,7 +273,7 @@ public sealed interface Message {
         }
     }
 
-    /** The answer to {@link Heartbeat}. {@code commit} is the follower's commit index (raft-rs). */
+    /** The response to a {@link Heartbeat}. {@code commit} is the follower's commit index (raft-rs only). */
     record HeartbeatReply(long from, long to, long term, Bytes context, long commit) implements Message {
         @Override
         public MessageType type() {
@@ -266,7 +281,7 @@ public sealed interface Message {
         }
     }
 
-    /** The transport's word that {@code from} could not be reached. */
+    /** A local report from the transport that the node {@code from} is unreachable. */
     record Unreachable(long from) implements Message {
         @Override
         public MessageType type() {
@@ -274,7 +289,10 @@ public sealed interface Message {
         }
     }
 
-    /** The transport's word how sending a snapshot to {@code from} ended; {@code reject} if it failed. */
+    /**
+     * A local report from the transport that a snapshot transfer to the node {@code from} has ended. {@code reject} is
+     * true if it failed.
+     */
     record SnapshotStatus(long from, boolean reject) implements Message {
         @Override
         public MessageType type() {
@@ -282,7 +300,7 @@ public sealed interface Message {
         }
     }
 
-    /** The local order to check that a quorum was heard from. */
+    /** A local message that makes the leader step down unless it has recently heard from a quorum. */
     record CheckQuorum() implements Message {
         @Override
         public MessageType type() {
@@ -290,7 +308,7 @@ public sealed interface Message {
         }
     }
 
-    /** The wish that {@code from} shall lead (thesis §3.10). */
+    /** A request to transfer leadership to the node {@code from} (thesis §3.10). */
     record TransferLeader(long from, long to, long term) implements Message {
         @Override
         public MessageType type() {
@@ -298,7 +316,10 @@ public sealed interface Message {
         }
     }
 
-    /** The leader's order to start an election at once (thesis §3.10). */
+    /**
+     * A leader's instruction to the receiver to start an election immediately, which completes a leadership transfer
+     * (thesis §3.10).
+     */
     record TimeoutNow(long from, long to, long term) implements Message {
         @Override
         public MessageType type() {
@@ -306,7 +327,10 @@ public sealed interface Message {
         }
     }
 
-    /** A request for a read index (thesis §6.4); the data of its one entry comes back with the answer. */
+    /**
+     * A request for a read index, for a linearizable read (thesis §6.4). The data of its single entry is echoed in the
+     * response.
+     */
     record ReadIndex(long from, long to, List<Entry> entries) implements Message {
         @Override
         public MessageType type() {
@@ -314,7 +338,7 @@ public sealed interface Message {
         }
     }
 
-    /** The answer to {@link ReadIndex}. */
+    /** The response to a {@link ReadIndex} request, with the index that must be applied before the read. */
     record ReadIndexReply(long from, long to, long term, long index, List<Entry> entries) implements Message {
         @Override
         public MessageType type() {
@@ -322,7 +346,7 @@ public sealed interface Message {
         }
     }
 
-    /** Asks whether a {@link Vote} for {@code term} would be granted (thesis §9.6). */
+    /** A pre-vote request, which asks whether a {@link Vote} for {@code term} would be granted (thesis §9.6). */
     record PreVote(
             long from,
             long to,
@@ -340,7 +364,7 @@ public sealed interface Message {
         }
     }
 
-    /** The answer to {@link PreVote}. */
+    /** The response to a {@link PreVote} request, which grants or rejects the pre-vote. */
     record PreVoteReply(long from, long to, long term, boolean reject, long commit, long commitTerm)
             implements VoteResponse {
         @Override
@@ -350,9 +374,9 @@ public sealed interface Message {
     }
 
     /**
-     * Work for the storage thread: write the entries, discarding what is stored at and after the first of them; the hard
-     * state, unless empty; the snapshot, unless empty. All of it must be durable before {@code responses} are
-     * delivered; without responses it need not be synced.
+     * A request to the storage thread to write entries, and the hard state and snapshot unless they are empty. The
+     * entries replace any stored entries from their first index on. Everything must be durable before {@code responses}
+     * are delivered; if there are none, no sync is needed.
      */
     record StorageAppend(
             long from, HardState hardState, List<Entry> entries, Snapshot snapshot, List<Message> responses)
@@ -384,8 +408,8 @@ public sealed interface Message {
     }
 
     /**
-     * The storage thread's word that everything up to entry {@code index} of {@code logTerm}, and the snapshot unless
-     * empty, is durable. {@code term} is the server's when it asked.
+     * The storage thread's confirmation that the log is durable up to the entry with {@code logTerm} and {@code index},
+     * as is the snapshot unless it is empty. {@code term} is the server's term at the time of the request.
      */
     record StorageAppendReply(long to, long term, long logTerm, long index, Snapshot snapshot) implements Message {
         @Override
@@ -399,7 +423,7 @@ public sealed interface Message {
         }
     }
 
-    /** Work for the apply thread: committed entries in order. */
+    /** A request to the apply thread to apply committed entries in order. */
     record StorageApply(long from, List<Entry> entries, List<Message> responses) implements Message {
         @Override
         public MessageType type() {
@@ -412,7 +436,7 @@ public sealed interface Message {
         }
     }
 
-    /** The apply thread's word that the entries are applied. */
+    /** The apply thread's confirmation that the entries have been applied. */
     record StorageApplyReply(long to, List<Entry> entries) implements Message {
         @Override
         public MessageType type() {
@@ -425,7 +449,7 @@ public sealed interface Message {
         }
     }
 
-    /** Makes a follower forget its leader. */
+    /** A message that makes a follower forget its leader, so that it can vote for another server immediately. */
     record ForgetLeader(long from, long to, long term) implements Message {
         @Override
         public MessageType type() {

@@ -1,54 +1,57 @@
 package dev.coracle.raft;
 
-/** The kinds of message. Ordinals are the numbers on the wire; each constant has one record in {@link Message}. */
+/**
+ * The type of a Raft message. Each constant corresponds to one record in {@link Message}. The ordinals are the numbers
+ * on the wire.
+ */
 public enum MessageType {
-    /** Local: start an election. */
+    /** A local message that makes the server start an election. */
     HUP("MsgHup", true, false),
-    /** Local: the leader is to send heartbeats. */
+    /** A local message that makes the leader send heartbeats. */
     BEAT("MsgBeat", true, false),
-    /** Entries to be appended by the leader. */
+    /** A proposal of entries for the leader to append. */
     PROPOSE("MsgProp", false, false),
-    /** AppendEntries (§5.3). */
+    /** The AppendEntries request, which replicates log entries (§5.3). */
     APPEND("MsgApp", false, false),
-    /** The answer to it. */
+    /** The response to an {@link #APPEND} or {@link #INSTALL_SNAPSHOT} request. */
     APPEND_REPLY("MsgAppResp", false, true),
-    /** RequestVote (§5.2). */
+    /** The RequestVote request of a candidate (§5.2). */
     VOTE("MsgVote", false, false),
-    /** The answer to it. */
+    /** The response to a {@link #VOTE} request. */
     VOTE_REPLY("MsgVoteResp", false, true),
-    /** InstallSnapshot (§7). */
+    /** The InstallSnapshot request, which sends a snapshot to a lagging follower (§7). */
     INSTALL_SNAPSHOT("MsgSnap", false, false),
-    /** The leader's sign of life, with the commit index and the pending read. */
+    /** A leader's heartbeat, which also carries the commit index and confirms pending reads. */
     HEARTBEAT("MsgHeartbeat", false, false),
-    /** The answer to it. */
+    /** The response to a {@link #HEARTBEAT}. */
     HEARTBEAT_REPLY("MsgHeartbeatResp", false, true),
-    /** Local: the transport could not deliver to a peer. */
+    /** A local report that the transport could not deliver a message to a peer. */
     UNREACHABLE("MsgUnreachable", true, true),
-    /** Local: how sending a snapshot to a peer ended. */
+    /** A local report of whether a snapshot transfer to a peer succeeded. */
     SNAPSHOT_STATUS("MsgSnapStatus", true, false),
-    /** Local: the leader is to step down unless it heard from a quorum. */
+    /** A local message that makes the leader step down unless it has recently heard from a quorum. */
     CHECK_QUORUM("MsgCheckQuorum", true, false),
-    /** Asks the leader to hand leadership to the sender (thesis §3.10). */
+    /** A request to transfer leadership to the sender (thesis §3.10). */
     TRANSFER_LEADER("MsgTransferLeader", false, false),
-    /** Tells the receiver to start an election at once (thesis §3.10). */
+    /** A leader's instruction to the receiver to start an election immediately (thesis §3.10). */
     TIMEOUT_NOW("MsgTimeoutNow", false, false),
-    /** Asks the leader for a read index (thesis §6.4). */
+    /** A request to the leader for a read index, for a linearizable read (thesis §6.4). */
     READ_INDEX("MsgReadIndex", false, false),
-    /** The answer to it. */
+    /** The response to a {@link #READ_INDEX} request. */
     READ_INDEX_REPLY("MsgReadIndexResp", false, true),
-    /** Asks whether the receiver would grant a vote (thesis §9.6). */
+    /** A request that asks whether the receiver would grant a vote (thesis §9.6). */
     PRE_VOTE("MsgPreVote", false, false),
-    /** The answer to it. */
+    /** The response to a {@link #PRE_VOTE} request. */
     PRE_VOTE_REPLY("MsgPreVoteResp", false, true),
-    /** To the storage thread: make this durable. */
+    /** A request to the storage thread to persist entries, a hard state or a snapshot. */
     STORAGE_APPEND("MsgStorageAppend", true, false),
-    /** From the storage thread: it is. */
+    /** The storage thread's confirmation that the data is durable. */
     STORAGE_APPEND_REPLY("MsgStorageAppendResp", true, true),
-    /** To the apply thread: apply these entries. */
+    /** A request to the apply thread to apply committed entries. */
     STORAGE_APPLY("MsgStorageApply", true, false),
-    /** From the apply thread: they are applied. */
+    /** The apply thread's confirmation that the entries have been applied. */
     STORAGE_APPLY_REPLY("MsgStorageApplyResp", true, true),
-    /** Makes a follower forget its leader, so that it may vote before the lease ends. */
+    /** A message that makes a follower forget its leader, so that it can vote before the leader's lease expires. */
     FORGET_LEADER("MsgForgetLeader", false, false);
 
     private final String etcdName;
@@ -61,17 +64,17 @@ public enum MessageType {
         this.response = response;
     }
 
-    /** The name that etcd prints. */
+    /** Returns the name that etcd uses for this constant in logs and status output. */
     public String etcdName() {
         return etcdName;
     }
 
-    /** Tells whether it never comes from another node. */
+    /** Returns true if messages of this type are internal to a node, and must never be accepted from the network. */
     public boolean isLocal() {
         return local;
     }
 
-    /** Tells whether it answers another message, and is therefore refused from unknown senders. */
+    /** Returns true if messages of this type are responses, which are rejected if they come from an unknown sender. */
     public boolean isResponse() {
         return response;
     }

@@ -4,15 +4,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a server wants sent. Messages that promise something about its state (that it voted, that it has entries) wait
- * until that state is durable (thesis §3.8); the others leave at once.
+ * A server's outgoing messages. Messages that vouch for its state, such as votes and acknowledgments, are held until
+ * that state is durable (thesis §3.8). All others are sent immediately.
  *
- * <p>A candidate's vote for itself and a leader's acknowledgement to itself are such promises: they are addressed to the
- * server itself and are counted when they come back. Rejections wait as well: it is safe, and the order of a server's
- * answers stays the order of its decisions.
+ * <p>A candidate's vote for itself and a leader's own acknowledgment are held too. They are addressed to the server
+ * itself, and count when they are delivered. Rejections are also held, which keeps a server's responses in order.
  */
 final class Outbox {
-    /** What is usual between two Readys: one message a peer, and those to the server's own threads, which join them. */
+    /** The initial capacity of the lists, enough for one message per peer plus those to the server's own threads. */
     private static final int USUAL = 4;
 
     private final long self;
@@ -20,7 +19,10 @@ final class Outbox {
     private List<Message> immediate = new ArrayList<>(USUAL);
     private List<Message> afterAppend = new ArrayList<>(USUAL);
 
-    /** With {@code votesWait}, a candidate's requests wait like the vote for itself that they imply. */
+    /**
+     * Creates an outbox. If {@code votesWait} is true, vote requests are held until the candidate's own vote is
+     * durable.
+     */
     Outbox(long self, boolean votesWait) {
         this.self = self;
         this.votesWait = votesWait;
@@ -40,11 +42,10 @@ final class Outbox {
     }
 
     /**
-     * Lets an append join the one before it to the same member, if that has not left, and what it carries follows what
-     * that carries.
+     * Merges an append into the last queued append to the same member, if its entries follow directly.
      *
-     * @param maxSize the most encoded bytes of entries in one append
-     * @return whether it joined; else it is to be sent by itself
+     * @param maxSize the maximum encoded size of the entries in one append
+     * @return true if the append was merged, and false if it must be sent separately
      */
     boolean joinAppend(Message.Append next, long maxSize) {
         for (int i = immediate.size() - 1; i >= 0; i--) {
@@ -70,14 +71,14 @@ final class Outbox {
         return !afterAppend.isEmpty();
     }
 
-    /** Takes what may leave at once. */
+    /** Removes and returns the messages that may be sent immediately. */
     List<Message> takeImmediate() {
         List<Message> taken = immediate;
         immediate = new ArrayList<>(USUAL);
         return taken;
     }
 
-    /** Takes what may leave, or be counted, once everything before it is durable. */
+    /** Removes and returns the messages that may be delivered only after the pending writes are durable. */
     List<Message> takeAfterAppend() {
         List<Message> taken = afterAppend;
         afterAppend = new ArrayList<>(USUAL);

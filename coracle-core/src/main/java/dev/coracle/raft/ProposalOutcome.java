@@ -1,28 +1,36 @@
 package dev.coracle.raft;
 
-/** What became of a proposal when it was made. Only an appended one can still be committed here. */
+/** The immediate outcome of a proposal. An appended proposal is not yet committed. */
 public enum ProposalOutcome {
-    /** In the leader's log; done once the entry at its term and index is applied. */
+    /** The leader appended the proposal. It has succeeded once an entry with its term and index is applied. */
     APPENDED(true),
-    /** Sent on to the leader; whether it arrives is unknown. */
+    /** The proposal was forwarded to the leader, and may or may not arrive. */
     FORWARDED(true),
-    /** A configuration change that may not be made while another one is not applied; an empty entry took its place. */
+    /**
+     * The configuration change was refused because another one has not been applied yet. An empty entry was appended
+     * instead.
+     */
     REFUSED_PENDING_CHANGE(true),
-    /** A configuration change while the configuration is joint; an empty entry took its place. */
+    /** The configuration change was refused because the configuration is joint. An empty entry was appended instead. */
     REFUSED_JOINT(true),
-    /** The order to leave a joint configuration while it is not; an empty entry took its place. */
+    /**
+     * The request to leave a joint configuration was refused because the configuration is not joint. An empty entry was
+     * appended instead.
+     */
     REFUSED_NOT_JOINT(true),
-    /** There is no leader known. */
+    /** The proposal was dropped because no leader is known. */
     DROPPED_NO_LEADER(false),
-    /** Another server leads, and forwarding is off. */
+    /** The proposal was dropped because this server is not the leader, and forwarding is disabled. */
     DROPPED_NOT_LEADER(false),
-    /** The leader is not a member any more. */
+    /** The proposal was dropped because this leader has been removed from the cluster. */
     DROPPED_NOT_MEMBER(false),
-    /** The leader is handing leadership over. */
+    /** The proposal was dropped because a leadership transfer is in progress. */
     DROPPED_TRANSFERRING(false),
-    /** Too many bytes wait to be committed. */
+    /** The proposal was dropped because the limit for uncommitted data has been reached. */
     DROPPED_BACKLOG(false),
-    /** There are no entries, or the data of a configuration change cannot be read. */
+    /**
+     * The proposal was dropped because it has no entries, or contains a configuration change that cannot be decoded.
+     */
     DROPPED_MALFORMED(false);
 
     private final boolean accepted;
@@ -31,7 +39,7 @@ public enum ProposalOutcome {
         this.accepted = accepted;
     }
 
-    /** Tells whether an entry was appended or sent on; otherwise the proposal is certainly not done. */
+    /** Returns true if an entry was appended or forwarded. If false, the proposal certainly had no effect. */
     public boolean isAccepted() {
         return accepted;
     }

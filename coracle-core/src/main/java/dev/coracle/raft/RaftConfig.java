@@ -3,15 +3,14 @@ package dev.coracle.raft;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a server behaves. Built by {@link #builder}, which checks every value; immutable.
- *
- * <p>Sizes are in bytes, times in ticks. {@link #NO_LIMIT} as a size means that there is none.
+ * The immutable configuration of a Raft server. Create it with {@link #builder}, which validates all values. Sizes are
+ * in bytes, and times are in ticks.
  */
 public final class RaftConfig {
-    /** A size that is never reached. */
+    /** The value that disables a size limit. */
     public static final long NO_LIMIT = Long.MAX_VALUE;
 
-    /** The limit of an election timer is up to twice the timeout, and counted in an int. */
+    /** The maximum election timeout, because the randomized timeout is up to twice as long and must fit into an int. */
     private static final int MAX_ELECTION_TICKS = Integer.MAX_VALUE / 2;
 
     final long id;
@@ -58,7 +57,7 @@ public final class RaftConfig {
         applied = b.applied;
         asyncStorageWrites = b.asyncStorageWrites;
         maxSizePerMessage = b.maxSizePerMessage;
-        // Not 0, by which nothing outstanding would be as much as is allowed, and nothing ever be applied.
+        // Use at least 1, because a limit of 0 would never allow any entry to be applied.
         maxCommittedSizePerReady =
                 b.maxCommittedSizePerReady == 0 ? Math.max(b.maxSizePerMessage, 1) : b.maxCommittedSizePerReady;
         maxUncommittedSize = b.maxUncommittedSize == 0 ? NO_LIMIT : b.maxUncommittedSize;
@@ -82,12 +81,12 @@ public final class RaftConfig {
         observer = b.observer;
     }
 
-    /** A builder with the defaults. Id, storage, codec and random source have none. */
+    /** Returns a builder with the default values. The ID, storage, codec and random source are required. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** A lease holds only as long as the leader makes sure of its quorum. */
+    /** Checks that lease-based reads are combined with check-quorum, without which a lease is unsafe. */
     static void requireCheckQuorum(ReadOnlyOption readOnlyOption, boolean checkQuorum) {
         if (readOnlyOption == ReadOnlyOption.LEASE_BASED && !checkQuorum) {
             throw new IllegalArgumentException("readOnlyOption: LEASE_BASED needs checkQuorum");
@@ -101,7 +100,7 @@ public final class RaftConfig {
         return value;
     }
 
-    /** Collects the values. Each method's text says the rule that {@link #build} checks. */
+    /** A builder for a {@link RaftConfig}. Each setter documents its valid range, which {@link #build} checks. */
     public static final class Builder {
         private long id;
         private int electionTicks = 10;
@@ -137,15 +136,16 @@ public final class RaftConfig {
 
         private Builder() {}
 
-        /** The server's id, unsigned: neither {@link RawNode#NONE} nor one of the two thread ids. */
+        /** Sets the server's unsigned ID, which must not be {@link RawNode#NONE} or one of the two thread IDs. */
         public Builder id(long value) {
             id = value;
             return this;
         }
 
         /**
-         * How many ticks a follower waits for its leader before it starts an election: a random number between this and
-         * twice this (§5.2). More than the heartbeat's, of which ten times is usual; at most 2^30 - 1. Default 10.
+         * Sets the election timeout in ticks. A follower starts an election after a random time between one and two
+         * timeouts without a leader (§5.2). Must be greater than the heartbeat interval, typically ten times as long,
+         * and at most 2^30 - 1. The default is 10.
          */
         public Builder electionTicks(int value) {
             electionTicks = value;
@@ -153,9 +153,8 @@ public final class RaftConfig {
         }
 
         /**
-         * The least number of ticks after which a follower without a leader starts an election, in place of
-         * {@link #electionTicks}, which stays what leases and the check of the quorum count by. At least that; 0, the
-         * default, takes it over.
+         * Sets the lower bound of the randomized election timeout, which must be at least {@link #electionTicks}.
+         * Leases and the quorum check still use {@code electionTicks}. The default, 0, means {@code electionTicks}.
          */
         public Builder minElectionTicks(int value) {
             minElectionTicks = value;
@@ -163,59 +162,68 @@ public final class RaftConfig {
         }
 
         /**
-         * The number of ticks below which a follower without a leader starts an election. More than the minimum, and at
-         * most 2^31 - 1; 0, the default, is twice {@link #electionTicks}.
+         * Sets the exclusive upper bound of the randomized election timeout, which must be greater than the lower
+         * bound. The default, 0, means twice {@link #electionTicks}.
          */
         public Builder maxElectionTicks(int value) {
             maxElectionTicks = value;
             return this;
         }
 
-        /** How many ticks lie between two heartbeats of a leader. At least 1, the default. */
+        /** Sets the number of ticks between a leader's heartbeats. Must be at least 1, which is the default. */
         public Builder heartbeatTicks(int value) {
             heartbeatTicks = value;
             return this;
         }
 
-        /** The stored log. */
+        /** Sets the storage from which the server reads its persisted log and state. */
         public Builder storage(Storage value) {
             storage = value;
             return this;
         }
 
-        /** The bytes of configuration changes. */
+        /** Sets the codec for the data of configuration change entries. */
         public Builder codec(ConfChangeCodec value) {
             codec = value;
             return this;
         }
 
-        /** Where the random part of election timeouts comes from. */
+        /** Sets the source of randomness for election timeouts. */
         public Builder random(RandomSource value) {
             random = value;
             return this;
         }
 
-        /** The last index that the application has applied, on a restart: it is not shown again. Default 0. */
+        /**
+         * Sets the last index that the application applied before a restart. Entries up to this index are not delivered
+         * again. The default is 0.
+         */
         public Builder applied(long value) {
             applied = value;
             return this;
         }
 
-        /** Whether storage and application work by messages, out of step with {@link RawNode#ready}. Default false. */
+        /**
+         * Sets whether entries are stored and applied asynchronously, through messages to the storage and apply
+         * threads, instead of between {@link RawNode#ready} and {@link RawNode#advance}. The default is false.
+         */
         public Builder asyncStorageWrites(boolean value) {
             asyncStorageWrites = value;
             return this;
         }
 
-        /** How many bytes of entries an append carries at most; one entry always goes. 0 or more, default 1 MiB. */
+        /**
+         * Sets the maximum size of the entries in one append message. A message can always carry at least one entry.
+         * Must not be negative. The default is 1 MiB.
+         */
         public Builder maxSizePerMessage(long value) {
             maxSizePerMessage = value;
             return this;
         }
 
         /**
-         * How many bytes of committed entries may be out to be applied at once; one entry always goes. 0, the default,
-         * takes over {@link #maxSizePerMessage}.
+         * Sets the maximum size of the committed entries that have been handed to the application but not yet applied.
+         * One entry is always allowed. The default, 0, means {@link #maxSizePerMessage}.
          */
         public Builder maxCommittedSizePerReady(long value) {
             maxCommittedSizePerReady = value;
@@ -223,70 +231,83 @@ public final class RaftConfig {
         }
 
         /**
-         * How many bytes of proposed data may wait to be applied on a leader; more proposals are dropped. 0, the
-         * default, is no limit.
+         * Sets the maximum size of the proposed data on a leader that has not been applied yet. Further proposals are
+         * dropped. The default, 0, means no limit.
          */
         public Builder maxUncommittedSize(long value) {
             maxUncommittedSize = value;
             return this;
         }
 
-        /** How many appends may be on their way to a follower. At least 1, default 256. */
+        /**
+         * Sets the maximum number of unacknowledged append messages per follower. Must be at least 1. The default is
+         * 256.
+         */
         public Builder maxInflightMessages(int value) {
             maxInflightMessages = value;
             return this;
         }
 
-        /** How many bytes of data may be on their way to a follower, at least {@link #maxSizePerMessage}. 0: no limit. */
+        /**
+         * Sets the maximum size of the unacknowledged entry data per follower. Must be at least
+         * {@link #maxSizePerMessage}, or 0 for no limit.
+         */
         public Builder maxInflightBytes(long value) {
             maxInflightBytes = value;
             return this;
         }
 
-        /** Whether a leader that has not heard from a quorum for an election timeout steps down. Default false. */
+        /**
+         * Sets whether a leader steps down if it has not heard from a quorum for an election timeout. The default is
+         * false.
+         */
         public Builder checkQuorum(boolean value) {
             checkQuorum = value;
             return this;
         }
 
-        /** Whether a server asks for pre-votes before it starts an election (thesis §9.6). Default false. */
+        /**
+         * Sets whether a server asks for pre-votes before it starts an election (thesis §9.6). The default is false.
+         */
         public Builder preVote(boolean value) {
             preVote = value;
             return this;
         }
 
-        /** How reads are confirmed. {@link ReadOnlyOption#LEASE_BASED} needs check-quorum. Default safe. */
+        /**
+         * Sets how a leader confirms its leadership for reads. {@link ReadOnlyOption#LEASE_BASED} requires
+         * {@link #checkQuorum}. The default is {@link ReadOnlyOption#SAFE}.
+         */
         public Builder readOnlyOption(ReadOnlyOption value) {
             readOnlyOption = value;
             return this;
         }
 
-        /** Whether a follower drops proposals instead of sending them to the leader. Default false. */
+        /** Sets whether a follower drops proposals instead of forwarding them to the leader. The default is false. */
         public Builder disableProposalForwarding(boolean value) {
             disableProposalForwarding = value;
             return this;
         }
 
         /**
-         * Whether a leader takes configuration changes without checking them against the pending one. For applications
-         * that check before they apply. Default false.
+         * Sets whether a leader accepts configuration changes without checking them against a pending change. This is
+         * for applications that validate changes before applying them. The default is false.
          */
         public Builder disableConfChangeValidation(boolean value) {
             disableConfChangeValidation = value;
             return this;
         }
 
-        /** Whether a leader steps down when it is removed or demoted. Default false. */
+        /** Sets whether a leader steps down when it is removed or demoted. The default is false. */
         public Builder stepDownOnRemoval(boolean value) {
             stepDownOnRemoval = value;
             return this;
         }
 
         /**
-         * Whether requests for votes wait, as promises do, until the candidate's term and its vote for itself are
-         * durable. To be set wherever {@link #asyncStorageWrites} is: otherwise the others may elect a candidate that
-         * then crashes, forgets the term, and can be elected in it again with another log. Default false, as in etcd,
-         * whose drivers do not write while they send.
+         * Sets whether a candidate sends vote requests only after its new term and its own vote are durable. Enable
+         * this together with {@link #asyncStorageWrites}. Otherwise, an elected candidate could crash, forget its term,
+         * and be elected again in that term with a different log. The default is false, as in etcd.
          */
         public Builder votesWaitForStorage(boolean value) {
             votesWaitForStorage = value;
@@ -294,8 +315,9 @@ public final class RaftConfig {
         }
 
         /**
-         * How much this server wants to lead: it votes for no candidate of a lower priority whose log is not longer
-         * than its own. Default 0. In a cluster with nodes of etcd's raft every candidate of theirs has priority 0.
+         * Sets this server's election priority. It does not vote for a candidate with a lower priority, unless the
+         * candidate's log is longer than its own. Candidates that run etcd's raft library have priority 0, which is
+         * also the default.
          */
         public Builder priority(long value) {
             priority = value;
@@ -303,8 +325,8 @@ public final class RaftConfig {
         }
 
         /**
-         * Whether an entry commits only when a majority and members of two groups have it; see
-         * {@link RawNode#assignCommitGroups}. Default false.
+         * Sets whether an entry is committed only when it is on a majority and on members of at least two commit
+         * groups, such as data centers; see {@link RawNode#assignCommitGroups}. The default is false.
          */
         public Builder groupCommit(boolean value) {
             groupCommit = value;
@@ -312,9 +334,8 @@ public final class RaftConfig {
         }
 
         /**
-         * Whether requests for votes, their rejections and acknowledgements tell how far the sender has committed, and
-         * whether what others tell moves this server's own commit index. Default false. Known to raft-rs's dialect
-         * only.
+         * Sets whether vote requests, vote rejections and acknowledgments carry the sender's commit index, and whether
+         * this server advances its own commit index from them. This is an extension of raft-rs. The default is false.
          */
         public Builder shareCommit(boolean value) {
             shareCommit = value;
@@ -322,9 +343,9 @@ public final class RaftConfig {
         }
 
         /**
-         * Whether a leader tells of a new commit index only with the next entries or heartbeat, not at once. Saves
-         * messages, and followers apply later. While a configuration change is pending it tells at once. Default
-         * false.
+         * Sets whether a leader delays announcing a new commit index until its next append or heartbeat. That saves
+         * messages, but followers apply entries later. While a configuration change is pending, the index is always
+         * announced immediately. The default is false.
          */
         public Builder skipBroadcastCommit(boolean value) {
             skipBroadcastCommit = value;
@@ -332,8 +353,8 @@ public final class RaftConfig {
         }
 
         /**
-         * Whether entries join an append to the same member that was not handed out yet, within
-         * {@link #maxSizePerMessage}. Default false.
+         * Sets whether new entries are merged into an unsent append to the same member, up to
+         * {@link #maxSizePerMessage}. The default is false.
          */
         public Builder batchAppend(boolean value) {
             batchAppend = value;
@@ -341,9 +362,9 @@ public final class RaftConfig {
         }
 
         /**
-         * How many entries that a quorum has committed a leader may hand out to be applied before its own storage has
-         * them. After a crash the log may then end before what was applied: only for applications whose state does not
-         * survive a crash either, or that cope. 0, the default, is none. Matters with {@link #asyncStorageWrites} only.
+         * Sets how many committed entries a leader may apply before its own storage has persisted them. After a crash,
+         * the log may then end before the last applied entry, so the application's state must be volatile or tolerate
+         * that. This applies only with {@link #asyncStorageWrites}. The default is 0.
          */
         public Builder maxUnpersistedApply(long value) {
             maxUnpersistedApply = value;
@@ -351,30 +372,34 @@ public final class RaftConfig {
         }
 
         /**
-         * How the bytes are counted that {@link #maxUncommittedSize} limits.
-         * {@link UncommittedSizeRule#UNTIL_HANDED_OUT} wants the limit to be at least {@link #maxSizePerMessage}.
+         * Sets which entries count against {@link #maxUncommittedSize}. {@link UncommittedSizeRule#UNTIL_HANDED_OUT}
+         * requires that limit to be at least {@link #maxSizePerMessage}.
          */
         public Builder uncommittedSizeRule(UncommittedSizeRule value) {
             uncommittedSizeRule = value;
             return this;
         }
 
-        /** Takes the log lines. Default {@link RaftLogger#NONE}. */
+        /** Sets the logger for the core's messages. The default is {@link RaftLogger#NONE}. */
         public Builder logger(RaftLogger value) {
             logger = value;
             return this;
         }
 
-        /** Hears events. Default {@link RaftObserver#NONE}. */
+        /**
+         * Sets the observer of role, leader, commit and configuration changes. The default is
+         * {@link RaftObserver#NONE}.
+         */
         public Builder observer(RaftObserver value) {
             observer = value;
             return this;
         }
 
         /**
-         * Checks everything.
+         * Validates the values and builds the configuration.
          *
-         * @throws IllegalArgumentException naming the field, the value and the rule
+         * @throws IllegalArgumentException if a value is invalid; the message names the setting, its value and the
+         *     constraint
          */
         public RaftConfig build() {
             rule(id != RawNode.NONE, "id", id, "must not be 0");

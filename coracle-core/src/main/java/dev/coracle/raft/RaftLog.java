@@ -6,9 +6,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated log as a server sees it: what storage holds, and behind it what is {@link Unstable}.
+ * A server's view of the replicated log: the entries in storage, followed by the {@link Unstable} entries.
  *
- * <p>Invariants: {@code applied <= applying <= committed <= lastIndex()}; none of the three ever goes back.
+ * <p>Invariant: {@code applied <= applying <= committed <= lastIndex()}, and the first three never decrease.
  */
 final class RaftLog {
     private final Storage storage;
@@ -17,13 +17,15 @@ final class RaftLog {
     private final Unstable unstable;
     private final ConfChangeIndexes confChanges;
 
-    /** How many encoded bytes of committed entries may be handed out and not applied. At least 1. */
+    /**
+     * The maximum encoded size of the entries that have been handed to the application but not yet applied. At least 1.
+     */
     private long maxApplyingSize;
 
-    /** Whether storage fetches the entries that are to be handed out next. */
+    /** Whether storage is asynchronously fetching the next entries to apply. */
     private boolean fetchingCommitted;
 
-    /** How many committed entries may be handed out beyond what storage has confirmed. */
+    /** The number of committed entries that may be applied before storage has persisted them. */
     private long maxUnpersistedApply;
 
     /** The highest index known to be on a quorum. */
@@ -37,7 +39,9 @@ final class RaftLog {
 
     private long applyingSize;
 
-    /** Set when entries were held back, or would be: a small rest is not worth a Ready of its own. */
+    /**
+     * Whether handing out committed entries is paused by the size limit, which avoids many small {@link Ready} batches.
+     */
     private boolean applyingPaused;
 
     RaftLog(Storage storage, long maxApplyingSize, Log log, RaftObserver observer) {
@@ -102,7 +106,7 @@ final class RaftLog {
         if (term != -1) {
             return term;
         }
-        // The term of the entry before the first is known, for it is matched against.
+        // The term of the entry just before the first one is still known, because appends are matched against it.
         if (index + 1 < firstIndex()) {
             return Storage.COMPACTED;
         }
@@ -123,9 +127,9 @@ final class RaftLog {
     }
 
     /**
-     * Appends what follows the entry at ({@code prevTerm}, {@code prevIndex}), if this log has that entry (§5.3).
+     * Appends entries if this log contains the preceding entry ({@code prevTerm}, {@code prevIndex}) (§5.3).
      *
-     * @return the last index that is now the same as the leader's, or -1 if the logs differ before
+     * @return the last index that now matches the leader's log, or -1 if the preceding entry does not match
      */
     long maybeAppend(long prevTerm, long prevIndex, List<Entry> entries, long leaderCommit) {
         if (!matches(prevTerm, prevIndex)) {
@@ -145,9 +149,8 @@ final class RaftLog {
     }
 
     /**
-     * Checks what a leader has where this log is committed: it must be the same (§5.4.3).
-     *
-     * <p>etcd's core does not look, and acknowledges more than a leader has that lost entries.
+     * Checks that the leader's entries match this log's committed entries (§5.4.3). etcd omits this check, and so can
+     * acknowledge entries that a leader with a damaged log has lost.
      */
     void checkCommitted(long prevTerm, long prevIndex, List<Entry> entries) {
         checkCommitted(prevTerm, prevIndex);
@@ -180,7 +183,10 @@ final class RaftLog {
         return lastIndex();
     }
 
-    /** The position of the first entry that this log does not have in that term; their number if it has all. */
+    /**
+     * Returns the list position of the first entry that this log lacks or has with another term, or the list's size if
+     * there is none.
+     */
     private int findConflict(List<Entry> entries) {
         for (int i = 0; i < entries.size(); i++) {
             Entry entry = entries.get(i);
@@ -197,8 +203,8 @@ final class RaftLog {
     }
 
     /**
-     * The highest index up to {@code index} whose term is at most {@code term}: the last place where this log can agree
-     * with one that has {@code term} at {@code index}. The term is 0 where this log does not know its own.
+     * Returns the last entry at or before {@code index} whose term is at most {@code term}. That is the last entry at
+     * which this log can match a log that has {@code term} at {@code index}. The returned term is 0 if it is unknown.
      */
     EntryId findConflictByTerm(long index, long term) {
         for (long i = index; i > 0; i--) {
@@ -264,8 +270,8 @@ final class RaftLog {
     }
 
     /**
-     * The committed entries to be applied next, as many as the limit on outstanding ones allows. Entries that are not
-     * stored are among them only if {@code allowUnstable}: then the caller stores and applies one Ready in that order.
+     * Returns the next committed entries to apply, up to the size limit. Entries that are not yet persisted are
+     * included only if {@code allowUnstable} is true, in which case the caller must store a batch before applying it.
      */
     List<Entry> nextCommitted(boolean allowUnstable) {
         if (!hasNextCommitted(allowUnstable)) {
@@ -287,14 +293,14 @@ final class RaftLog {
     }
 
     boolean hasNextCommitted(boolean allowUnstable) {
-        // A snapshot comes first: it is applied before any entry behind it.
+        // A pending snapshot must be applied before any later entry.
         return !applyingPaused
                 && !fetchingCommitted
                 && unstable.snapshot() == null
                 && applying < maxAppliable(allowUnstable);
     }
 
-    /** Storage has the entries to be handed out next. */
+    /** Records that storage has finished fetching the next entries to apply. */
     void committedFetched() {
         fetchingCommitted = false;
     }

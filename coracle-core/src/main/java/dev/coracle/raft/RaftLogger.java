@@ -1,8 +1,8 @@
 package dev.coracle.raft;
 
-/** Takes the core's log lines. Called on the thread that drives the core. */
+/** Receives the Raft core's log messages. It is called on the thread that drives the core. */
 public interface RaftLogger {
-    /** Drops everything. */
+    /** A logger that discards all messages. */
     RaftLogger NONE = new RaftLogger() {
         @Override
         public boolean enabled(Level level) {
@@ -13,23 +13,23 @@ public interface RaftLogger {
         public void log(Level level, String text) {}
     };
 
-    /** How important a line is. */
+    /** The severity of a log message. */
     enum Level {
-        /** For whoever looks for a fault. */
+        /** Detailed information for debugging. */
         DEBUG,
-        /** Changes of role, term, configuration. */
+        /** Normal events, such as changes of role, term or configuration. */
         INFO,
-        /** Trouble that the server deals with. */
+        /** Problems that the server handles automatically. */
         WARN,
-        /** A request that makes no sense. */
+        /** Invalid requests, which the server ignores. */
         ERROR,
-        /** A broken invariant; the server stops. */
+        /** A violated invariant, after which the server stops. */
         FATAL
     }
 
-    /** Tells whether a line of this level is wanted. Texts are built only if so. */
+    /** Returns true if messages of the given level should be logged. Disabled messages are not formatted. */
     boolean enabled(Level level);
 
-    /** Takes a line, without an end of line. */
+    /** Logs one message, which has no trailing line separator. */
     void log(Level level, String text);
 }

@@ -1,22 +1,25 @@
 package dev.coracle.raft;
 
-/** Hears what metrics and operators want to know. Called on the thread that drives the core; must return at once. */
+/**
+ * Receives the Raft core's state changes, for metrics and monitoring. The methods are called on the thread that drives
+ * the core, and must return immediately.
+ */
 public interface RaftObserver {
-    /** Hears nothing. */
+    /** An observer that ignores all events. */
     RaftObserver NONE = new RaftObserver() {};
 
-    /** The server took a role, in a term. */
+    /** Called when the server has taken a role in the given term. */
     default void onRole(RoleName role, long term) {}
 
-    /** The server learned of a leader, or ({@link RawNode#NONE}) that it has none. */
+    /** Called when the known leader has changed. {@code leader} is {@link RawNode#NONE} if no leader is known. */
     default void onLeader(long leader, long term) {}
 
-    /** The commit index moved. */
+    /** Called when the commit index has advanced. */
     default void onCommit(long index) {}
 
-    /** A configuration took effect. */
+    /** Called when a new cluster configuration has taken effect. */
     default void onConfiguration(ConfState configuration) {}
 
-    /** The log was replaced by a leader's snapshot. */
+    /** Called when a snapshot from the leader has replaced the log. */
     default void onSnapshotRestored(long index, long term) {}
 }

@@ -1,8 +1,8 @@
 package dev.coracle.raft;
 
-/** Where election timeouts come from. Handed in, so that the same inputs give the same outputs. */
+/** The source of randomness for election timeouts. The caller supplies it, so that the core is deterministic. */
 @FunctionalInterface
 public interface RandomSource {
-    /** A number in [0, bound). */
+    /** Returns a random number from 0 (inclusive) to {@code bound} (exclusive). */
     int next(int bound);
 }

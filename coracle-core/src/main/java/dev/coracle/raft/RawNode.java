@@ -12,12 +12,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Raft server as a function: ticks, messages and proposals go in, a {@link Ready} with everything to do comes out. Not
- * safe for use by several threads: one thread drives it.
+ * A Raft server as a deterministic state machine without I/O. The caller feeds it ticks, messages and proposals, and
+ * carries out the work in each resulting {@link Ready}. This class is not thread-safe.
  *
  * <pre>
  *   while (running) {
- *       raw.tick() now and then; raw.step(message) for what arrives; raw.propose(data)
+ *       raw.tick() periodically; raw.step(message) for each received message; raw.propose(data)
  *       if (raw.hasReady()) {
  *           Ready ready = raw.ready();
  *           store ready.hardState(), ready.entries(), ready.snapshot(), and sync if ready.mustSync()
@@ -28,37 +28,41 @@ import org.jspecify.annotations.Nullable;
  *   }
  * </pre>
  *
- * <p>With {@link RaftConfig.Builder#asyncStorageWrites} there is no {@code advance}: storing and applying are messages to
- * {@link #APPEND_THREAD} and {@link #APPLY_THREAD}, and what those answer is stepped like any other message, in the
- * order of their work. No answer may be left out: after a write that failed, stop using the server.
+ * <p>With {@link RaftConfig.Builder#asyncStorageWrites}, {@code advance} is not used. Storing and applying are instead
+ * requested by messages to {@link #APPEND_THREAD} and {@link #APPLY_THREAD}, whose responses must all be passed to
+ * {@link #step} in order. If a write fails, stop using the server.
  *
- * <p>{@link Check.BrokenInvariantException} out of any method means a bug or a damaged log: stop using the server.
+ * <p>A {@link Check.BrokenInvariantException} from any method indicates a bug or a damaged log, and the server must not
+ * be used again.
  */
 public final class RawNode {
-    /** No node. */
+    /** The ID that stands for no node, for example if there is no leader. */
     public static final long NONE = 0;
 
-    /** The receiver of {@link StorageAppend}: whoever stores. */
+    /** The ID of the local storage thread, to which {@link StorageAppend} messages are addressed. */
     public static final long APPEND_THREAD = -1;
 
-    /** The receiver of {@link StorageApply}: whoever applies. */
+    /** The ID of the local apply thread, to which {@link StorageApply} messages are addressed. */
     public static final long APPLY_THREAD = -2;
 
     final Server server;
     private final boolean async;
 
-    /** What the last Ready said, so that the next one says only what changed. */
+    /** The soft and hard state in the last {@link Ready}, so that the next one reports only changes. */
     private SoftState shownSoftState;
 
     private HardState shownHardState;
 
-    /** Synchronous mode: what {@link #advance} steps, the server's own answers; null unless a Ready is out. */
+    /**
+     * In synchronous mode, the server's responses to itself that {@link #advance} delivers; null unless a {@link Ready}
+     * is outstanding.
+     */
     private @Nullable List<Message> stepsOnAdvance;
 
     /**
-     * Starts a server from what its storage holds.
+     * Creates a server from the state in its configured storage.
      *
-     * @throws Check.BrokenInvariantException if the stored state contradicts itself
+     * @throws Check.BrokenInvariantException if the stored state is inconsistent
      */
     public RawNode(RaftConfig config) {
         server = new Server(config);
@@ -67,18 +71,18 @@ public final class RawNode {
         shownHardState = server.hardState();
     }
 
-    /** Tells whether an id stands for one of the server's own threads. */
+    /** Returns true if the ID is {@link #APPEND_THREAD} or {@link #APPLY_THREAD}. */
     public static boolean isLocalThread(long id) {
         return id == APPEND_THREAD || id == APPLY_THREAD;
     }
 
-    /** Lets one tick pass. Returns whether there is something for {@link #ready} now. */
+    /** Advances the server's logical clock by one tick, and returns true if {@link #ready} now has work. */
     public boolean tick() {
         server.role().tick();
         return hasReady();
     }
 
-    /** Takes a message from another server, or from one of this server's threads. */
+    /** Processes a message from another server, or from this server's storage or apply thread. */
     public StepOutcome step(Message message) {
         boolean fromThread = isLocalThread(message.from());
         if (message.type().isLocal() && !fromThread) {
@@ -92,14 +96,14 @@ public final class RawNode {
         return server.step(message);
     }
 
-    /** Starts an election, unless the server leads already or may not. */
+    /** Starts an election, unless this server is already the leader or is not eligible. */
     public RequestOutcome campaign() {
         return server.campaign();
     }
 
     /**
-     * Makes this server wait longer than its election timeout before it starts an election, so that others come first. It
-     * votes as early as before. Default 0.
+     * Adds a delay to this server's election timeout, so that other servers campaign first. It does not delay this
+     * server's votes. The default is 0.
      *
      * @throws IllegalArgumentException if {@code ticks} is negative
      */
@@ -110,32 +114,30 @@ public final class RawNode {
         server.electionTimer.setDelay(ticks);
     }
 
-    /** Proposes data, and takes ownership of it. */
+    /** Proposes an entry with the given data, which must not be modified afterward. */
     public Proposal propose(byte[] data) {
         return propose(List.of(Entry.normal(data)));
     }
 
-    /**
-     * Proposes entries, of which only type, data and context count; all of them are appended at once, or none.
-     */
+    /** Proposes several entries, which are appended atomically. Their terms and indexes are ignored. */
     public Proposal propose(List<Entry> entries) {
         return server.role().propose(new Message.Propose(server.id, NONE, entries));
     }
 
-    /** Proposes a change of one member. */
+    /** Proposes a configuration change for a single node, in the older format. */
     public Proposal proposeConfChange(ConfChange change) {
         return proposeConfChange(EntryType.CONF_CHANGE, server.config.codec.encode(change), null);
     }
 
-    /** Proposes a change of the configuration. */
+    /** Proposes a configuration change, which may affect several nodes. */
     public Proposal proposeConfChange(ConfChangeV2 change) {
         return proposeConfChange(change, null);
     }
 
     /**
-     * Proposes a change of the configuration.
+     * Proposes a configuration change, with a context for its log entry.
      *
-     * @param context the context of the entry, which only raft-rs's dialect has; null for none
+     * @param context the entry's context, which only the raft-rs format supports, or null
      */
     public Proposal proposeConfChange(ConfChangeV2 change, byte @Nullable [] context) {
         return proposeConfChange(EntryType.CONF_CHANGE_V2, server.config.codec.encode(change), context);
@@ -147,11 +149,11 @@ public final class RawNode {
     }
 
     /**
-     * Puts a committed configuration change into force. To be called for each one, in the order of the log, before its
-     * entry is reported as applied; not to be called for one that the application refuses.
+     * Applies a committed configuration change. Call this for each change in log order, before reporting its entry as
+     * applied. Do not call it for a change that the application rejects.
      *
-     * @return the configuration that is in force now
-     * @throws InvalidConfChangeException if the change does not fit; nothing has changed
+     * @return the new configuration
+     * @throws InvalidConfChangeException if the change is invalid, in which case the configuration is unchanged
      */
     public ConfState applyConfChange(ConfChangeV2 change) throws InvalidConfChangeException {
         return server.apply(change);
@@ -159,7 +161,7 @@ public final class RawNode {
 
     // ---- ready
 
-    /** Tells whether {@link #ready} has something to say. */
+    /** Returns true if {@link #ready} would return any work. */
     public boolean hasReady() {
         return softStateChanged()
                 || hardStateChanged()
@@ -170,7 +172,7 @@ public final class RawNode {
                 || server.hasReadStates();
     }
 
-    // Asked far more often than something has changed, so without making the records.
+    // These checks run far more often than the state changes, so they avoid allocating the records.
 
     private boolean softStateChanged() {
         return server.leader() != shownSoftState.leader() || server.role().name() != shownSoftState.role();
@@ -182,7 +184,10 @@ public final class RawNode {
                 || server.vote() != shownHardState.vote();
     }
 
-    /** Hands out everything there is to do since the last time. May be empty. In synchronous mode, advance follows. */
+    /**
+     * Returns all work that has accumulated since the last call, which may be none. In synchronous mode, call
+     * {@link #advance} when the work is done.
+     */
     public Ready ready() {
         Check.that(stepsOnAdvance == null, "two accepted Ready structs without call to Advance");
         RaftLog raftLog = server.raftLog;
@@ -203,7 +208,8 @@ public final class RawNode {
         if (async) {
             if (!entries.isEmpty() || !toStore.isEmpty() || !snapshot.isEmpty() || !afterAppend.isEmpty()) {
                 if (stored != null) {
-                    // Last: the acknowledgements before it still find their entries' terms without asking storage.
+                    // Add this response last, so that the earlier acknowledgments can still look up their terms without
+                    // reading storage.
                     afterAppend.add(stored);
                 }
                 messages.add(new StorageAppend(server.id, toStore, entries, snapshot, afterAppend));
@@ -245,16 +251,16 @@ public final class RawNode {
     }
 
     /**
-     * What storage is to answer. It names the last entry of the whole log and the term of now: an older answer, of
-     * entries that were replaced since, is told by its lower term, or by the term of its entry; a newer one with every
-     * write while something is unstable makes sure that it is heard at last.
+     * Creates the response that the storage thread returns after a write. It names the log's last entry and the current
+     * term, so that a stale response for overwritten entries can be recognized. Every write carries such a response
+     * while entries are unstable, so that a valid one eventually arrives.
      */
     private StorageAppendReply storedReply(Snapshot snapshot) {
         EntryId last = server.raftLog.unstable().size() > 0 ? server.raftLog.lastId() : new EntryId(0, 0);
         return new StorageAppendReply(server.id, server.term(), last.term(), last.index(), snapshot);
     }
 
-    /** Synchronous mode: everything that the last Ready asked for is done. */
+    /** Reports that all work in the last {@link Ready} has been done. Use this only in synchronous mode. */
     public void advance() {
         Check.that(!async, "Advance must not be called when using AsyncStorageWrites");
         List<Message> steps = stepsOnAdvance;
@@ -270,10 +276,10 @@ public final class RawNode {
     // ---- the rest
 
     /**
-     * Gives a new server a configuration, as committed entries at the head of its log; the first Ready hands them out.
-     * Every first member must do the same.
+     * Initializes a new server with the cluster's initial members. They are written as committed configuration changes
+     * at the start of the log, and appear in the first {@link Ready}. Every initial member must pass the same list.
      *
-     * @throws IllegalArgumentException if there are no peers
+     * @throws IllegalArgumentException if the list is empty
      * @throws IllegalStateException if the log is not empty
      */
     public void bootstrap(List<Bootstrap.Peer> peers) {
@@ -281,46 +287,49 @@ public final class RawNode {
         shownHardState = HardState.EMPTY;
     }
 
-    /** What the server knows about itself. */
+    /** Returns a point-in-time view of this server's Raft state. */
     public Status status() {
         return Status.of(server);
     }
 
-    /** Tells that a message could not be delivered. */
+    /** Reports that a message to the given node could not be delivered. */
     public void reportUnreachable(long id) {
         server.step(new Message.Unreachable(id));
     }
 
-    /** Tells how sending a snapshot ended. Must follow each {@link Message.InstallSnapshot}. */
+    /**
+     * Reports whether sending a snapshot to the given node has failed. This must be called after each
+     * {@link Message.InstallSnapshot}.
+     */
     public void reportSnapshot(long id, boolean failed) {
         server.step(new Message.SnapshotStatus(id, failed));
     }
 
     /**
-     * Asks that a member shall lead (thesis §3.10). Whether it will, {@link #status} shows: a transfer that has not
-     * succeeded within an election timeout is given up. Asking for the leader itself gives up a transfer under way.
+     * Requests a transfer of leadership to the given member (thesis §3.10). Check {@link #status} for the outcome. A
+     * transfer is aborted after one election timeout, or by a request that names the current leader.
      */
     public RequestOutcome transferLeader(long transferee) {
         return server.role().transferLeader(new Message.TransferLeader(transferee, NONE, 0));
     }
 
-    /** Makes a follower forget its leader, so that it may vote at once. */
+    /** Makes this follower forget its leader, so that it can vote for another server immediately. */
     public RequestOutcome forgetLeader() {
         return server.role().forgetLeader();
     }
 
     /**
-     * Asks for a read index (thesis §6.4). The answer comes in {@link Ready#readStates} with the same context, or, even
-     * if the request was taken, never: requests are lost with leadership, or on their way to the leader, and are to be
-     * repeated.
+     * Requests a read index for a linearizable read (thesis §6.4). The result appears in {@link Ready#readStates} with
+     * the same context. An accepted request can still be lost in transit or at a leader change, so the caller must
+     * retry it.
      */
     public RequestOutcome readIndex(Bytes context) {
         return server.role().readIndex(new Message.ReadIndex(NONE, NONE, List.of(Entry.normal(context.array()))));
     }
 
-    // ---- what raft-rs has besides
+    // ---- raft-rs extensions
 
-    /** Makes a leader send heartbeats now. */
+    /** Makes this server send heartbeats immediately, if it is the leader. */
     public RequestOutcome ping() {
         if (server.leading() == null) {
             return RequestOutcome.NOT_LEADER;
@@ -330,16 +339,19 @@ public final class RawNode {
     }
 
     /**
-     * Asks the leader for a snapshot of all that is in this follower's log, though the log may need none: for an
-     * application that has lost its state. The follower takes no entries until it has the snapshot, which comes in a
-     * {@link Ready} and is to be taken even where the application had got as far. The request ends with the term.
-     * Between servers that speak raft-rs's dialect only.
+     * Asks the leader for a snapshot that covers this follower's whole log, for an application that has lost its state.
+     * The follower accepts no entries until the snapshot arrives in a {@link Ready}, and the application must restore
+     * it even if it has already applied that index. The request ends with the term. This is an extension of raft-rs,
+     * which all servers must support.
      */
     public RequestOutcome requestSnapshot() {
         return server.role().requestSnapshot();
     }
 
-    /** Tells that storage now has the entries that it was asked for; see {@link Storage#entries(long, long, long, EntryFetch)}. */
+    /**
+     * Reports that storage has finished loading entries asynchronously; see
+     * {@link Storage#entries(long, long, long, EntryFetch)}.
+     */
     public RequestOutcome entriesFetched(EntryFetch fetch) {
         if (fetch.to() == APPLY_THREAD) {
             server.raftLog.committedFetched();
@@ -352,8 +364,8 @@ public final class RawNode {
     }
 
     /**
-     * Changes how many appends may be on their way to a member; 0 stops sending it entries. Holds as long as the server
-     * leads and the member is one.
+     * Changes the maximum number of unacknowledged appends to one member; 0 stops sending it entries. The value lasts
+     * as long as this server is the leader and the member remains in the cluster.
      *
      * @throws IllegalArgumentException if {@code maxMessages} is negative
      */
@@ -373,13 +385,15 @@ public final class RawNode {
         return RequestOutcome.ACCEPTED;
     }
 
-    /** The bytes of memory that a leader's in-flight windows hold. */
+    /**
+     * Returns the memory in bytes that this leader uses to track unacknowledged appends, or 0 if it is not the leader.
+     */
     public long inflightBufferBytes() {
         Leader leading = server.leading();
         return leading == null ? 0 : leading.tracker().inflightBufferBytes();
     }
 
-    /** Gives back the memory of in-flight windows that are empty. */
+    /** Frees the buffers that track unacknowledged appends, for members that currently have none. */
     public void freeInflightBuffers() {
         Leader leading = server.leading();
         if (leading != null) {
@@ -388,24 +402,25 @@ public final class RawNode {
     }
 
     /**
-     * Puts members into groups, or with group 0 into none. With {@link RaftConfig.Builder#groupCommit} an entry commits
-     * when a majority has it and, besides, members of two groups; if some voters have no group and the others are of
-     * one, when all voters have it. To be called on every member that may lead, and again after a restart.
+     * Assigns members to commit groups, such as data centers; group 0 removes an assignment. With
+     * {@link RaftConfig.Builder#groupCommit}, an entry is committed when it is on a majority and on members of two
+     * groups. If some voters have no group and the rest share one, the entry must be on all voters. Call this on every
+     * potential leader, and again after a restart.
      */
     public void assignCommitGroups(Map<Long, Long> groupOfMember) {
         groupOfMember.forEach(server.groups::assign);
         recount();
     }
 
-    /** Takes all members out of their groups. */
+    /** Removes all assignments of members to commit groups. */
     public void clearCommitGroups() {
         server.groups.clear();
         recount();
     }
 
     /**
-     * Tells whether everything that is committed is on members of two groups; empty on a server that does not know: it
-     * does not lead, or has not applied an entry of its own term.
+     * Returns whether every committed entry is stored on members of two commit groups. The result is empty if this
+     * server is not the leader, or has not yet applied an entry of its term.
      */
     public Optional<Boolean> isGroupCommitConsistent() {
         Leader leading = server.leading();
@@ -425,66 +440,66 @@ public final class RawNode {
         }
     }
 
-    /** The current term. */
+    /** Returns this server's current term. */
     public long term() {
         return server.term();
     }
 
-    /** Who leads in the current term; {@link #NONE} if that is not known. */
+    /** Returns the ID of the current term's leader, or {@link #NONE} if it is unknown. */
     public long leader() {
         return server.leader();
     }
 
-    /** The commit index. */
+    /** Returns the highest log index that this server knows to be committed. */
     public long committed() {
         return server.raftLog.committed();
     }
 
-    /** Tells whether an entry of the current term is committed. */
+    /** Returns true if an entry of the current term has been committed. */
     public boolean hasCommittedInTerm() {
         return server.hasCommittedInTerm();
     }
 
-    /** Tells whether an entry of the current term is applied. */
+    /** Returns true if an entry of the current term has been applied. */
     public boolean hasAppliedInTerm() {
         return server.hasAppliedInTerm();
     }
 
-    /** Changes {@link RaftConfig.Builder#groupCommit}. */
+    /** Changes the {@link RaftConfig.Builder#groupCommit} setting at run time. */
     public void setGroupCommit(boolean on) {
         server.tuning.groupCommit = on;
         recount();
     }
 
-    /** Changes {@link RaftConfig.Builder#priority}. */
+    /** Changes this server's election {@link RaftConfig.Builder#priority} at run time. */
     public void setPriority(long priority) {
         server.tuning.priority = priority;
     }
 
     /**
-     * Changes {@link RaftConfig.Builder#checkQuorum}.
+     * Changes the {@link RaftConfig.Builder#checkQuorum} setting at run time.
      *
-     * @throws IllegalArgumentException if it is switched off where reads are based on leases
+     * @throws IllegalArgumentException if it would be disabled while reads are lease-based
      */
     public void setCheckQuorum(boolean on) {
         RaftConfig.requireCheckQuorum(server.config.readOnlyOption, on);
         server.tuning.checkQuorum = on;
     }
 
-    /** Changes {@link RaftConfig.Builder#batchAppend}. */
+    /** Changes the {@link RaftConfig.Builder#batchAppend} setting at run time. */
     public void setBatchAppend(boolean on) {
         server.tuning.batchAppend = on;
     }
 
-    /** Changes {@link RaftConfig.Builder#skipBroadcastCommit}. */
+    /** Changes the {@link RaftConfig.Builder#skipBroadcastCommit} setting at run time. */
     public void setSkipBroadcastCommit(boolean on) {
         server.tuning.skipBroadcastCommit = on;
     }
 
     /**
-     * Changes {@link RaftConfig.Builder#maxCommittedSizePerReady}.
+     * Changes the {@link RaftConfig.Builder#maxCommittedSizePerReady} setting at run time.
      *
-     * @throws IllegalArgumentException if it is less than 1
+     * @throws IllegalArgumentException if the size is less than 1
      */
     public void setMaxCommittedSizePerReady(long size) {
         if (size < 1) {
@@ -494,9 +509,9 @@ public final class RawNode {
     }
 
     /**
-     * Changes {@link RaftConfig.Builder#maxUnpersistedApply}.
+     * Changes the {@link RaftConfig.Builder#maxUnpersistedApply} setting at run time.
      *
-     * @throws IllegalArgumentException if it is negative
+     * @throws IllegalArgumentException if the number is negative
      */
     public void setMaxUnpersistedApply(long entries) {
         if (entries < 0) {
@@ -510,15 +525,18 @@ public final class RawNode {
 
     // ---- for tests
 
-    /** Sets the limit of the running election timer, for tests and scripts; the next reset draws a new one. */
+    /**
+     * Overrides the current randomized election timeout, for tests. The next reset of the timer chooses a new random
+     * value.
+     */
     public void setElectionTimeout(int ticks) {
         server.electionTimer.setLimit(ticks);
     }
 
     /**
-     * Checks what must hold between two calls.
+     * Checks this server's internal invariants, for tests and simulations.
      *
-     * @throws Check.BrokenInvariantException if something does not
+     * @throws Check.BrokenInvariantException if an invariant is violated
      */
     public void checkInvariants() {
         Invariants.check(server);

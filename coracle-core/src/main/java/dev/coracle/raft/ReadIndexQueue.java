@@ -7,21 +7,25 @@ import java.util.Arrays;
 import java.util.function.ObjLongConsumer;
 
 /**
- * A leader's reads that wait for a quorum to confirm that it still leads (thesis §6.4). Exists as long as the leadership.
+ * The reads that are waiting for a quorum to confirm this server's leadership (thesis §6.4). Each leadership has its
+ * own queue.
  *
- * <p>Reads are numbered from 1. Each heartbeat carries the number of the newest; a follower that answers it confirms all
- * reads up to there, since its heartbeat left after they had come. Numbers, unlike the requests' own contexts, cannot be
- * confused when a request comes twice.
+ * <p>Reads are numbered from 1, and each heartbeat carries the newest number. A follower's response confirms all reads
+ * up to that number, because they arrived before the heartbeat was sent. Unlike the requests' own contexts, the numbers
+ * stay unique if a request is duplicated.
  */
 final class ReadIndexQueue implements AckedIndexes {
     private record Waiting(Message.ReadIndex request, long index) {}
 
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
-    /** How many reads are confirmed and gone; read number {@code confirmed + 1} is the first in the queue. */
+    /**
+     * The number of reads that have been confirmed and removed. The first queued read has the number
+     * {@code confirmed + 1}.
+     */
     private long confirmed;
 
-    /** The members that confirmed something, with the highest number they confirmed, in parallel. */
+    /** Parallel arrays of member IDs and the highest read number that each member has confirmed. */
     private long[] ids = {};
 
     private long[] positions = {};
@@ -30,7 +34,6 @@ final class ReadIndexQueue implements AckedIndexes {
         return waiting.isEmpty();
     }
 
-    /** How many reads wait. */
     int size() {
         return waiting.size();
     }
@@ -40,7 +43,7 @@ final class ReadIndexQueue implements AckedIndexes {
         waiting.add(new Waiting(request, index));
     }
 
-    /** What heartbeats carry: the number of the newest read, or nothing. */
+    /** Returns the context for the next heartbeat: the number of the newest read, or empty if no read is waiting. */
     Bytes context() {
         if (waiting.isEmpty()) {
             return Bytes.EMPTY;
@@ -66,7 +69,7 @@ final class ReadIndexQueue implements AckedIndexes {
         for (int i = 0; i < Long.BYTES; i++) {
             position |= (context.at(i) & 0xffL) << (8 * i);
         }
-        // A number that was never given out confirms nothing.
+        // Ignore a read number that was never issued.
         if (position < 0 || position > newest()) {
             return;
         }
@@ -101,7 +104,7 @@ final class ReadIndexQueue implements AckedIndexes {
         return 0;
     }
 
-    /** Takes out the reads that a quorum has confirmed, in their order. */
+    /** Removes the reads that a quorum has confirmed, and passes them to {@code answer} in order. */
     void release(Configuration configuration, ObjLongConsumer<Message.ReadIndex> answer) {
         long position = Math.min(configuration.committedIndex(this), newest());
         while (confirmed < position) {

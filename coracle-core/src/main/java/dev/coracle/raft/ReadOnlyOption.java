@@ -1,9 +1,11 @@
 package dev.coracle.raft;
 
-/** How a leader makes sure that it still leads before it answers a read (thesis §6.4). */
+/** Determines how a leader confirms that it is still the leader before it serves a read (thesis §6.4). */
 public enum ReadOnlyOption {
-    /** It hears from a quorum first. */
+    /** The leader confirms its leadership with a round of heartbeats to a quorum. */
     SAFE,
-    /** It trusts its lease, and with it the clocks (thesis §6.4.1). Needs check-quorum. */
+    /**
+     * The leader relies on its lease, and therefore on bounded clock drift (thesis §6.4.1). This requires check-quorum.
+     */
     LEASE_BASED
 }

@@ -1,9 +1,10 @@
 package dev.coracle.raft;
 
 /**
- * The answer to a read request (thesis §6.4): a read of the state after {@code index} has been applied is linearizable.
+ * The result of a read index request (thesis §6.4). Once {@code index} has been applied, reading the state is
+ * linearizable.
  *
- * @param index the commit index that was confirmed
- * @param context the bytes that came with the request
+ * @param index the confirmed commit index
+ * @param context the bytes that were passed with the request
  */
 public record ReadState(long index, Bytes context) {}

@@ -8,7 +8,7 @@ import dev.coracle.raft.tracker.ProgressTracker;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decides what a leader sends to whom, and what their answers mean for the commit index (§5.3). */
+/** Replicates a leader's log to the other members, and advances the commit index from their responses (§5.3). */
 final class Replicator {
     private final Server server;
     private final RaftLog raftLog;
@@ -22,7 +22,7 @@ final class Replicator {
 
     // ---- sending
 
-    /** Sends what each member lacks, and at least the commit index. */
+    /** Sends each member its missing entries, or an empty append with the commit index. */
     void broadcastAppend() {
         for (int i = 0; i < tracker.size(); i++) {
             if (tracker.idAt(i) != server.id) {
@@ -31,7 +31,7 @@ final class Replicator {
         }
     }
 
-    /** Sends what a member lacks, and at least the commit index. */
+    /** Sends one member its missing entries, or an empty append with the commit index. */
     void sendAppend(long to) {
         Progress progress = tracker.get(to);
         if (progress != null) {
@@ -39,7 +39,7 @@ final class Replicator {
         }
     }
 
-    /** Sends to every member what it lacks, if anything: a member that was just added is probed by that. */
+    /** Sends an append to each member that is missing entries, which also probes newly added members. */
     void probeAll() {
         for (int i = 0; i < tracker.size(); i++) {
             if (tracker.idAt(i) != server.id) {
@@ -48,7 +48,7 @@ final class Replicator {
         }
     }
 
-    /** Sends to a member all that it lacks and the windows allow. */
+    /** Sends a member as many of its missing entries as the in-flight limits allow. */
     void sendRest(long to) {
         Progress progress = tracker.get(to);
         if (to == server.id || progress == null) {
@@ -60,7 +60,7 @@ final class Replicator {
         }
     }
 
-    /** Tells a member of a commit index that it could use and has not been told. */
+    /** Sends a member the current commit index, if it has not been sent and the member can use it. */
     void bumpCommit(long to, Progress progress) {
         if (to != server.id && progress.canBumpCommit(raftLog.committed())) {
             maybeSendAppend(to, progress, true);
@@ -80,8 +80,8 @@ final class Replicator {
             return maybeSendSnapshot(to, progress);
         }
         @Nullable List<Entry> entries = List.of();
-        // A full window still lets one empty append through at each heartbeat's answer: were all the messages in the
-        // window lost, its rejection would be the only way to notice.
+        // Even with a full in-flight window, send an empty append after each heartbeat response. If all in-flight
+        // appends were lost, its rejection is the only way to find out.
         if (progress.next() <= raftLog.lastIndex() && progress.mayCarryEntries()) {
             EntryFetch fetch = new EntryFetch(to, server.term(), !sendIfEmpty);
             try {
@@ -90,7 +90,7 @@ final class Replicator {
                 return maybeSendSnapshot(to, progress);
             }
             if (entries == null) {
-                // Storage fetches them; onEntriesFetched goes on here.
+                // Storage is fetching the entries asynchronously, and onEntriesFetched will resume sending.
                 return false;
             }
         }
@@ -107,7 +107,7 @@ final class Replicator {
         return true;
     }
 
-    /** Sends the newest snapshot to a member whose next entry is gone (§7). */
+    /** Sends the latest snapshot to a member whose next entry has been compacted (§7). */
     private boolean maybeSendSnapshot(long to, Progress progress) {
         if (!progress.recentlyActive()) {
             server.log.debug("ignore sending snapshot to %x since it is not recently active", to);
@@ -140,8 +140,8 @@ final class Replicator {
     }
 
     /**
-     * Sends heartbeats. Their commit index stops at what the member is known to have: beyond it the member may hold other
-     * entries, and would commit those.
+     * Sends heartbeats to all members. Each commit index is capped at the member's match index, because the member may
+     * have conflicting entries beyond it.
      */
     void broadcastHeartbeat(Bytes context) {
         for (int i = 0; i < tracker.size(); i++) {
@@ -155,14 +155,14 @@ final class Replicator {
         }
     }
 
-    // ---- answers
+    // ---- responses
 
-    /** Commits what a quorum has by now, if it is of this term (§5.4.2). */
+    /** Advances the commit index to the highest index on a quorum, if that entry is from the current term (§5.4.2). */
     boolean maybeCommit() {
         return raftLog.maybeCommit(server.term(), quorumIndex());
     }
 
-    /** The highest index that enough members have. */
+    /** Returns the highest index that is stored on a quorum. */
     long quorumIndex() {
         Configuration configuration = server.configuration();
         return server.tuning.groupCommit
@@ -170,7 +170,7 @@ final class Replicator {
                 : configuration.committedIndex(tracker);
     }
 
-    /** Returns whether the answer moved the member forward. */
+    /** Handles a response to an append, and returns true if the member made progress. */
     boolean onAppendReply(Message.AppendReply message, Progress progress) {
         progress.setRecentlyActive(true);
         progress.updateCommitted(message.commit());
@@ -182,7 +182,7 @@ final class Replicator {
             return false;
         }
         long index = message.index();
-        // An acknowledgement of what is known still ends probing: the member answered, and its log matches there.
+        // An acknowledgment of the known match index also ends probing, because it confirms where the logs match.
         boolean confirmsProbe = progress.match() == index && progress.state() == ProgressState.PROBE;
         if (!progress.maybeUpdate(index) && !confirmsProbe) {
             return false;
@@ -190,7 +190,8 @@ final class Replicator {
         switch (progress.state()) {
             case PROBE -> progress.becomeReplicate();
             case SNAPSHOT -> {
-                // Whichever snapshot brought it there: the log reaches it again.
+                // Resume normal replication as soon as the member is within reach of the log, no matter which snapshot
+                // got it there.
                 if (progress.match() + 1 >= raftLog.firstIndex()) {
                     debug(
                             "%x recovered from needing snapshot, resumed sending replication messages to %x [%s]",
@@ -235,10 +236,10 @@ final class Replicator {
         }
     }
 
-    /** A follower asks for a snapshot, and takes nothing else until it has one. */
+    /** Handles a follower's request for a snapshot. The follower accepts no entries until it receives one. */
     private boolean onSnapshotRequest(Message.AppendReply message, Progress progress) {
-        // What it has is durable and, if its last entry is here, all the same. Its word counts as an acknowledgement:
-        // the snapshot must reach that entry, for which it may have to be committed first.
+        // Treat the request as an acknowledgment if the follower's last entry matches, because its log is durable. The
+        // snapshot must cover that entry, which may have to be committed first.
         boolean moved = message.logTerm() > 0
                 && raftLog.matches(message.logTerm(), message.rejectHint())
                 && progress.maybeUpdate(message.rejectHint());
@@ -247,7 +248,7 @@ final class Replicator {
         return moved;
     }
 
-    /** Storage has what it was asked to fetch. */
+    /** Resumes sending to a member after storage has fetched the entries for it. */
     RequestOutcome onEntriesFetched(EntryFetch fetch) {
         Progress progress = tracker.get(fetch.to());
         if (progress == null) {
@@ -261,7 +262,7 @@ final class Replicator {
         return RequestOutcome.ACCEPTED;
     }
 
-    /** Changes how many appends may be on their way to a member, and uses what that allows. */
+    /** Changes a member's limit of in-flight appends, and sends more entries if the new limit allows it. */
     void adjustInflight(long to, Progress progress, int maxMessages) {
         boolean wasFull = progress.inflights().isFull();
         progress.inflights().setMaxMessages(maxMessages);
@@ -280,7 +281,7 @@ final class Replicator {
     }
 
     void onUnreachable(long from, Progress progress) {
-        // Appends that were sent ahead of their acknowledgement are probably lost.
+        // Fall back to probing, because the pipelined appends have probably been lost.
         if (progress.state() == ProgressState.REPLICATE) {
             progress.becomeProbe();
         }
@@ -292,7 +293,8 @@ final class Replicator {
             return;
         }
         if (failed) {
-            // First, so that probing begins behind what the member has, not behind the snapshot.
+            // Clear the snapshot first, so that probing resumes after the member's match index rather than after the
+            // snapshot.
             progress.clearPendingSnapshot();
             progress.becomeProbe();
             debug("%x snapshot failed, resumed sending replication messages to %x [%s]", from, progress);
@@ -300,7 +302,7 @@ final class Replicator {
             progress.becomeProbe();
             debug("%x snapshot succeeded, resumed sending replication messages to %x [%s]", from, progress);
         }
-        // Sent: its answer, or after a failure the next heartbeat's, tells when to go on.
+        // Pause until the member responds to the snapshot or, after a failure, to the next heartbeat.
         progress.setPaused(true);
     }
 

@@ -1,34 +1,34 @@
 package dev.coracle.raft;
 
-/** What became of a request to a server that is no proposal, when it was made. */
+/** The immediate outcome of a request to a Raft server, other than a proposal. */
 public enum RequestOutcome {
-    /** Taken: done, or begun. */
+    /** The request was accepted, and has been completed or started. */
     ACCEPTED(true),
-    /** Sent on to the leader; whether it arrives is unknown. */
+    /** The request was forwarded to the leader, and may or may not arrive. */
     FORWARDED(true),
-    /** There is no leader known. */
+    /** The request was rejected because no leader is known. */
     NO_LEADER(false),
-    /** Only a leader can do it, and this server is none. */
+    /** The request was rejected because only the leader can handle it. */
     NOT_LEADER(false),
-    /** A leader cannot do it, and this server is one. */
+    /** The request was rejected because this server is the leader. */
     IS_LEADER(false),
-    /** The member that was named is not one. */
+    /** The request was rejected because the node that it names is not a member. */
     NOT_MEMBER(false),
-    /** The member that was named does not vote. */
+    /** The request was rejected because the member that it names is a learner. */
     IS_LEARNER(false),
-    /** It is being done already. */
+    /** The request was ignored because the same operation is already in progress. */
     ALREADY_PENDING(false),
-    /** The server does not vote, or is about to be replaced by a snapshot, and so cannot be elected. */
+    /** This server cannot be elected, because it is not a voter or is about to install a snapshot. */
     NOT_PROMOTABLE(false),
-    /** A configuration change is committed and not applied: nobody knows yet whose votes count. */
+    /** This server cannot campaign, because a committed configuration change has not been applied yet. */
     PENDING_CHANGE(false),
-    /** A snapshot waits to be stored. */
+    /** The request was rejected because a received snapshot has not been stored yet. */
     PENDING_SNAPSHOT(false),
-    /** The log has no entry of the current term yet. */
+    /** The request was rejected because the log has no entry from the current term yet. */
     NO_ENTRY_OF_TERM(false),
-    /** Reads by lease count on this follower's not voting. */
+    /** The request was rejected because lease-based reads rely on this follower not voting. */
     LEASE(false),
-    /** Too many wait already. */
+    /** The request was rejected because too many requests are already waiting. */
     TOO_MANY(false);
 
     private final boolean accepted;
@@ -37,7 +37,7 @@ public enum RequestOutcome {
         this.accepted = accepted;
     }
 
-    /** Tells whether something was done or sent; otherwise the request has changed nothing. */
+    /** Returns true if the request was accepted or forwarded. If false, it had no effect. */
     public boolean isAccepted() {
         return accepted;
     }

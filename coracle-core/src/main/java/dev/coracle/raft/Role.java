@@ -1,8 +1,8 @@
 package dev.coracle.raft;
 
 /**
- * What a server does, and knows, only while it has a role (§5.1). Taking a role makes a new object, so that nothing of an
- * earlier one is left.
+ * The behavior and state that are specific to a server's current role (§5.1). Each role change creates a new object, so
+ * that no state of the previous role survives.
  */
 abstract sealed class Role permits Follower, Candidate, Leader {
     final Server server;
@@ -15,7 +15,7 @@ abstract sealed class Role permits Follower, Candidate, Leader {
 
     abstract void tick();
 
-    /** Answers a message of the server's own term, or of none. */
+    /** Handles a message that has the server's current term, or no term. */
     abstract StepOutcome step(Message message);
 
     abstract Proposal propose(Message.Propose message);
@@ -28,12 +28,14 @@ abstract sealed class Role permits Follower, Candidate, Leader {
 
     abstract RequestOutcome requestSnapshot();
 
-    /** The types that {@link Server#step} deals with itself, the same in each role. */
+    /**
+     * Returns the exception for a message type that {@link Server#step} should have handled before calling the role.
+     */
     static Check.BrokenInvariantException handledByServer(Message message) {
         return Check.unreachable(message.type() + " is the server's");
     }
 
-    /** Turns what became of a proposal into what became of the message. */
+    /** Converts the outcome of a proposal to the outcome of stepping its message. */
     static StepOutcome outcome(Proposal proposal) {
         return proposal.outcome().isAccepted() ? StepOutcome.OK : StepOutcome.PROPOSAL_DROPPED;
     }

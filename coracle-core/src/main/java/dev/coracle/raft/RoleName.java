@@ -1,14 +1,14 @@
 package dev.coracle.raft;
 
-/** The role of a server (§5.1). Ordinals are etcd's numbers. */
+/** The Raft role of a server (§5.1). The ordinals match etcd's numbers. */
 public enum RoleName {
-    /** Answers leaders and candidates. */
+    /** A server that responds to leaders and candidates. */
     FOLLOWER("StateFollower"),
-    /** Asks for votes. */
+    /** A server that is requesting votes in an election. */
     CANDIDATE("StateCandidate"),
-    /** Replicates the log. */
+    /** The server that accepts proposals and replicates the log. */
     LEADER("StateLeader"),
-    /** Asks whether it would get votes (thesis §9.6). */
+    /** A server that is checking whether it could win an election, before it increments its term (thesis §9.6). */
     PRE_CANDIDATE("StatePreCandidate");
 
     private final String etcdName;
@@ -17,7 +17,7 @@ public enum RoleName {
         this.etcdName = etcdName;
     }
 
-    /** The name that etcd prints. */
+    /** Returns the name that etcd uses for this constant in logs and status output. */
     public String etcdName() {
         return etcdName;
     }

@@ -5,7 +5,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Which role a server may take after which, and on what occasion (Figure 4; thesis §9.6 adds the pre-candidate). */
+/** The table of allowed role transitions and their causes (Figure 4; thesis §9.6 adds the pre-candidate). */
 final class RoleTransitions {
     private static final Map<RoleName, Map<RoleName, String>> OCCASIONS = new EnumMap<>(RoleName.class);
 
@@ -40,7 +40,9 @@ final class RoleTransitions {
         OCCASIONS.computeIfAbsent(from, none -> new EnumMap<>(RoleName.class)).put(to, occasion);
     }
 
-    /** When a server goes from one role to the other, or null if it never may. */
+    /**
+     * Returns a description of when a server makes the given role transition, or null if the transition is not allowed.
+     */
     static @Nullable String occasion(RoleName from, RoleName to) {
         Map<RoleName, String> next = OCCASIONS.get(from);
         return next == null ? null : next.get(to);
@@ -53,7 +55,7 @@ final class RoleTransitions {
         }
     }
 
-    /** How a role is written in texts. */
+    /** Returns a role's name as used in messages. */
     static String text(RoleName role) {
         return role.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

@@ -11,17 +11,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is true of a server in every role: term, vote, leader, log and configuration; the gate that terms pass, and the
- * rule by which votes are given (Figure 2, Rules for All Servers).
+ * The state and rules that a Raft server has in every role: its term, vote, leader, log and configuration, the handling
+ * of message terms, and voting (Figure 2, Rules for All Servers).
  */
 final class Server {
-    /** Why an election is held. */
+    /** The kind of election that a server starts. */
     enum Campaign {
-        /** To ask first whether it could be won (thesis §9.6). */
+        /** A pre-vote, which checks whether the election could be won (thesis §9.6). */
         PRE_ELECTION,
-        /** Because there is no leader. */
+        /** A normal election, started because there is no leader. */
         ELECTION,
-        /** Because the leader asked for it (thesis §3.10). */
+        /** An election that the leader requested to transfer its leadership (thesis §3.10). */
         TRANSFER
     }
 
@@ -32,18 +32,21 @@ final class Server {
     final ElectionTimer electionTimer;
     final Tuning tuning;
 
-    /** The application's, for group commit: it outlives leaderships, as it may be assigned on any member. */
+    /**
+     * The application's assignment of members to commit groups. It outlives a leadership, because it may be set on any
+     * member.
+     */
     final CommitGroups groups = new CommitGroups();
 
     private final Outbox outbox;
 
-    /** Invariant: never goes back. */
+    /** The current term, which never decreases. */
     private long term;
 
     /** Whom this server voted for in this term. Invariant: set at most once a term. */
     private long vote = RawNode.NONE;
 
-    /** Invariant: set to at most one server in a term, and then perhaps to none and back. */
+    /** The known leader. Within one term it refers to at most one server, but may be cleared and set again. */
     private long leader = RawNode.NONE;
 
     private Role role;
@@ -181,8 +184,9 @@ final class Server {
     }
 
     /**
-     * Compares a message's term with ours: a higher one is taken over, a lower one goes no further (§5.1). Messages
-     * without a term are local or may be forwarded.
+     * Compares a message's term with the current term, and returns false if the message must not be processed. A higher
+     * term is adopted, and a message with a lower term is dropped (§5.1). Messages without a term are local or
+     * forwardable, and always pass.
      */
     private boolean passesTermGate(Message message) {
         if (message.term() == 0 || message.term() == term) {
@@ -198,13 +202,14 @@ final class Server {
                     return false;
                 }
                 if (message.type() == MessageType.PRE_VOTE) {
-                    // The term is only what the sender would take; nobody has it yet.
+                    // Do not adopt the term of a pre-vote request, because the sender has not entered that term yet.
                     return true;
                 }
             }
             case PRE_VOTE_REPLY -> {
                 if (!message.reject()) {
-                    // Granted: it carries the term that we asked for, and take only when we won.
+                    // A granted pre-vote carries the proposed term, which this server adopts only after winning the
+                    // pre-vote.
                     return true;
                 }
             }
@@ -222,8 +227,8 @@ final class Server {
     }
 
     /**
-     * Whether a vote request must be ignored because this server heard from a leader within the minimum election timeout
-     * (thesis §4.2.3, §6.4.1). A leader that hands over outweighs that.
+     * Checks whether a vote request must be ignored because this server heard from a leader within the minimum election
+     * timeout (thesis §4.2.3, §6.4.1). Requests for a leadership transfer are exempt.
      */
     private boolean isProtectedByLease(Message.VoteRequest message) {
         boolean inLease = tuning.checkQuorum && leader != RawNode.NONE && !electionTimer.isLeaseOver();
@@ -251,20 +256,22 @@ final class Server {
         switch (message.type()) {
             case APPEND, HEARTBEAT -> {
                 if (tuning.checkQuorum || config.preVote) {
-                    // An isolated server came back with a higher term, and votes for itself are refused by lease or
-                    // pre-vote. Its leader must learn of the term to step down, or the server stays out for ever.
+                    // This server has a higher term after being isolated, but leases or pre-votes keep it from winning.
+                    // Respond so that the leader learns the term and steps down; otherwise this server could never
+                    // rejoin.
                     send(Message.AppendReply.accepted(id, message.from(), term, 0));
                 } else {
                     logLowerTerm(message);
                 }
             }
             case PRE_VOTE -> {
-                // Without an answer, clusters that switch pre-vote on one by one could deadlock.
+                // Reject explicitly, or a cluster that is enabling pre-vote in a rolling restart could deadlock.
                 logRejectedVote((Message.VoteRequest) message);
                 send(Message.VoteResponse.of(true, id, message.from(), term, true));
             }
             case STORAGE_APPEND_REPLY -> {
-                // The entries may have been replaced since; what a snapshot holds is committed in any term.
+                // Ignore the confirmation of entries, which may have been overwritten since. A snapshot is committed,
+                // and so is valid in any term.
                 if (message.index() != 0) {
                     log.info(
                             "%x [term: %d] ignored entry appends from a %s message with lower term [term: %d]",
@@ -287,14 +294,17 @@ final class Server {
 
     // ---- votes
 
-    /** One vote a term, first come first served (§5.2), to candidates whose log is at least as new (§5.4.1). */
+    /**
+     * Handles a vote request. A server grants one vote per term, to the first candidate (§5.2) whose log is at least as
+     * up to date as its own (§5.4.1).
+     */
     private void onVoteRequest(Message.VoteRequest message) {
         boolean preVote = message.type() == MessageType.PRE_VOTE;
         boolean free = vote == message.from()
-                // Voted for nobody, and does not follow anybody who may have won this term.
+                // This server has not voted, and knows no leader in this term.
                 || (vote == RawNode.NONE && leader == RawNode.NONE)
                 || (preVote && message.term() > term);
-        // Learners vote too: the candidate may know that they were promoted, and they may not yet.
+        // Learners vote too, because the candidate may know of a promotion that the learner has not seen yet.
         if (!free || !isUpToDate(message)) {
             logRejectedVote(message);
             send(Message.VoteResponse.of(preVote, id, message.from(), term, true, sharedCommit()));
@@ -313,7 +323,8 @@ final class Server {
                 message.logTerm(),
                 message.index(),
                 term);
-        // The candidate's term, not ours: a pre-vote's answer in our lower term would be ignored.
+        // Respond with the candidate's term, because a pre-vote response with this server's lower term would be
+        // ignored.
         send(Message.VoteResponse.of(preVote, id, message.from(), message.term(), false));
         if (!preVote) {
             electionTimer.restart();
@@ -328,7 +339,7 @@ final class Server {
                 && (message.index() > raftLog.lastIndex() || tuning.priority <= message.priority());
     }
 
-    /** What a message tells of this server's commit index: 0/0 unless it is to be told. */
+    /** Returns the last committed entry to include in a message, or 0/0 if sharing the commit index is disabled. */
     EntryId sharedCommit() {
         if (!config.shareCommit) {
             return EntryId.NONE;
@@ -338,8 +349,8 @@ final class Server {
     }
 
     /**
-     * Commits what another server told to be committed, if this log has that very entry. Whoever tells it: an entry's
-     * term and index say what it is, and that it is committed stays true. A leader knows better by itself.
+     * Commits an entry that another server reported as committed, if this log has the same entry. That is safe for any
+     * sender, because term and index identify the entry. A leader ignores such reports.
      */
     void commitByVote(long index, long commitTerm) {
         long before = raftLog.committed();
@@ -348,7 +359,7 @@ final class Server {
         }
         log.info("%x [commit: %d, term: %d] committed what a vote told", id, index, commitTerm);
         if (role instanceof Candidate && raftLog.anyConfChange(before + 1, index + 1)) {
-            // It may be counting the votes of those who do not count any more.
+            // Abandon the election, because the candidate may be counting votes under an outdated configuration.
             becomeFollower(term, RawNode.NONE);
         }
     }
@@ -398,7 +409,7 @@ final class Server {
             return RequestOutcome.NOT_PROMOTABLE;
         }
         if (raftLog.anyConfChange(raftLog.applied() + 1, raftLog.committed() + 1)) {
-            // The configuration in force is newer than the one we would count votes by.
+            // Do not campaign, because votes would be counted under an outdated configuration.
             log.warn(
                     "%x cannot campaign at term %d since there are still pending configuration changes to apply",
                     id, term);
@@ -416,14 +427,15 @@ final class Server {
         } else {
             becomeCandidate();
         }
-        // A pre-vote asks for the term that would come; nobody's term rises by it.
+        // A pre-vote asks about the next term without incrementing any server's term.
         long electionTerm = preVote ? term + 1 : term;
         EntryId last = raftLog.lastId();
         IdSet voters = configuration.allVoters();
         for (int i = 0; i < voters.size(); i++) {
             long voter = voters.at(i);
             if (voter == id) {
-                // Counted when it comes back, after term and vote are durable.
+                // Send the own vote to this server itself. It is delivered, and counted, once the term and vote are
+                // durable.
                 send(Message.VoteResponse.of(preVote, id, id, electionTerm, false));
                 continue;
             }
@@ -440,12 +452,12 @@ final class Server {
 
     private void take(Role newRole) {
         role = newRole;
-        // Only a leader hands out what it has not stored: only it has counted itself what the others have.
+        // Only a leader may apply entries that it has not persisted, because only it knows that a quorum has them.
         raftLog.setMaxUnpersistedApply(newRole instanceof Leader ? tuning.maxUnpersistedApply : 0);
         config.observer.onRole(newRole.name(), term);
     }
 
-    /** Forgets the term's vote if the term is new, the leader, and, by leaving the role, all that belonged to it. */
+    /** Moves to the given term, clearing the vote if the term is new, and forgets the leader. */
     private void reset(long newTerm) {
         Check.that(newTerm >= term, "term would go back from %d to %d", term, newTerm);
         if (term != newTerm) {
@@ -466,7 +478,7 @@ final class Server {
 
     void becomePreCandidate() {
         RoleTransitions.check(role.name(), RoleName.PRE_CANDIDATE);
-        // Neither term nor vote nor timer change: to ask is to promise nothing.
+        // A pre-vote commits the server to nothing, so the term, vote and timer stay unchanged.
         setLeader(RawNode.NONE);
         take(new Candidate(this, true));
         log.info("%x became pre-candidate at term %d", id, term);
@@ -520,7 +532,8 @@ final class Server {
     }
 
     private void appliedTo(long index, long size) {
-        // Storage and application answer independently: entries may be reported after a snapshot that covers them.
+        // The storage and apply threads respond independently, so entries may be reported after a snapshot that covers
+        // them.
         raftLog.appliedTo(Math.max(index, raftLog.applied()), size);
         Leader leading = leading();
         if (configuration.autoLeave() && leading != null && leading.mayLeaveJoint()) {
@@ -528,7 +541,9 @@ final class Server {
         }
     }
 
-    /** Whether the commit index is one of this term: then no earlier leader's can be above it (§8). */
+    /**
+     * Checks whether an entry of this term is committed, so that no earlier leader can have a higher commit index (§8).
+     */
     boolean hasCommittedInTerm() {
         return raftLog.matches(term, raftLog.committed());
     }
@@ -539,7 +554,10 @@ final class Server {
 
     // ---- configuration
 
-    /** Puts a committed change into force, which happens where the change is applied (thesis §4.1 says: appended). */
+    /**
+     * Applies a committed configuration change. As in etcd, it takes effect when it is applied, whereas in thesis §4.1
+     * it takes effect when it is appended.
+     */
     ConfState apply(ConfChangeV2 change) throws InvalidConfChangeException {
         return switchTo(Changer.apply(configuration, change));
     }
@@ -570,11 +588,11 @@ final class Server {
     }
 
     /**
-     * Replaces the log by a leader's snapshot, unless the log has all of it.
+     * Replaces the log with a leader's snapshot, unless the log already contains everything in the snapshot.
      *
-     * @param requested the least index of a snapshot that this server asked for, which replaces the log even so; 0 if it
-     *     did not. NB: its log ends there, so nothing that it has acknowledged is lost
-     * @return whether the log was replaced
+     * @param requested the minimum index of a snapshot that this server requested, or 0. A requested snapshot always
+     *     replaces the log; the log ends at that index, so no acknowledged entry is lost
+     * @return true if the log was replaced
      */
     boolean restore(Snapshot snapshot, long requested) {
         boolean wanted = requested > 0 && snapshot.index() >= Math.max(requested, raftLog.lastIndex());
@@ -583,7 +601,7 @@ final class Server {
         }
         ConfState members = snapshot.metadata().confState();
         if (!members.contains(id)) {
-            // Would make this server take part in a cluster that does not know it.
+            // Reject the snapshot, because this server would otherwise participate in a cluster that does not know it.
             log.warn(
                     "%x attempted to restore snapshot but it is not in the ConfState %s; should never happen",
                     id, Describe.confState(members));

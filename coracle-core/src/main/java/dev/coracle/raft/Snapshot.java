@@ -1,29 +1,29 @@
 package dev.coracle.raft;
 
 /**
- * A snapshot as the core sees it (§7). The data may be empty: the node of this project streams it beside the core and
- * finds it by the metadata.
+ * A snapshot as the Raft core sees it (§7). The data may be empty, because Coracle's node streams it separately and
+ * locates it by the metadata.
  */
 public record Snapshot(SnapshotMetadata metadata, Bytes data) {
-    /** No snapshot. */
+    /** The value that stands for no snapshot. */
     public static final Snapshot EMPTY = new Snapshot(SnapshotMetadata.EMPTY, Bytes.EMPTY);
 
-    /** A snapshot whose data is kept elsewhere. */
+    /** Returns a snapshot with the given metadata and no data, for data that is stored separately. */
     public static Snapshot of(SnapshotMetadata metadata) {
         return new Snapshot(metadata, Bytes.EMPTY);
     }
 
-    /** Tells whether this is no snapshot. */
+    /** Returns true if this value stands for no snapshot, that is, if its index is 0. */
     public boolean isEmpty() {
         return metadata.index() == 0;
     }
 
-    /** The last index it covers. */
+    /** Returns the index of the last log entry that this snapshot covers. */
     public long index() {
         return metadata.index();
     }
 
-    /** The term of the entry at that index. */
+    /** Returns the term of the last log entry that this snapshot covers. */
     public long term() {
         return metadata.term();
     }

@@ -1,11 +1,14 @@
 package dev.coracle.raft;
 
-/** What a snapshot covers: everything up to {@code index}, whose entry had {@code term}, under {@code confState}. */
+/**
+ * The position of a snapshot in the log: the index and term of the last entry that it covers, and the cluster
+ * configuration at that entry.
+ */
 public record SnapshotMetadata(long index, long term, ConfState confState) {
-    /** No snapshot. */
+    /** The metadata that stands for no snapshot. */
     public static final SnapshotMetadata EMPTY = new SnapshotMetadata(0, 0, ConfState.EMPTY);
 
-    /** The last entry that the snapshot covers. */
+    /** Returns the term and index of the last log entry that the snapshot covers. */
     public EntryId id() {
         return new EntryId(term, index);
     }

@@ -1,4 +1,7 @@
 package dev.coracle.raft;
 
-/** What is useful to know and need not be stored. {@code leader} is {@link RawNode#NONE} while there is none. */
+/**
+ * A server's volatile state, which need not be persisted: its known leader and its role. {@code leader} is
+ * {@link RawNode#NONE} if no leader is known.
+ */
 public record SoftState(long leader, RoleName role) {}

@@ -4,17 +4,17 @@ import java.util.List;
 import java.util.StringJoiner;
 
 /**
- * What a server knows about itself, at one moment.
+ * A point-in-time view of a Raft server's state.
  *
- * @param id the server
- * @param hardState its term, vote and commit index
- * @param softState its leader and role
+ * @param id the server's ID
+ * @param hardState the server's term, vote and commit index
+ * @param softState the server's known leader and its role
  * @param applied the highest index known to be applied
- * @param transferee whom the leader hands leadership to, or {@link RawNode#NONE}
- * @param configuration the configuration in force
- * @param unstableSize the encoded bytes of entries that storage has not confirmed
- * @param uncommittedSize the bytes of proposals that a leader counts against its limit; 0 on others
- * @param progress a leader's view of each member, ascending by id; empty on others
+ * @param transferee the target of a leadership transfer in progress, or {@link RawNode#NONE}
+ * @param configuration the current cluster configuration
+ * @param unstableSize the encoded size of the entries that storage has not yet persisted
+ * @param uncommittedSize on a leader, the size of the proposals that count against the uncommitted limit; otherwise 0
+ * @param progress on a leader, the replication progress of each member, sorted by ID; otherwise empty
  */
 public record Status(
         long id,
@@ -27,22 +27,22 @@ public record Status(
         long uncommittedSize,
         List<PeerProgress> progress) {
     /**
-     * A leader's view of one member.
+     * A leader's view of the replication progress of one member.
      *
-     * @param id the member
-     * @param match the highest index known to be the same there
+     * @param id the member's ID
+     * @param match the highest index known to match the leader's log
      * @param next the index of the next entry to send
-     * @param state etcd's name of the state: probing, replicating, or waiting for a snapshot
-     * @param learner whether it does not count
-     * @param paused whether nothing is sent until it answers
-     * @param pendingSnapshot the index of the snapshot under way, or 0
-     * @param requestedSnapshot the least index of a snapshot that it asked for, or 0
-     * @param committed its commit index as far as it has told, or 0
-     * @param commitGroup the group that it was assigned to, or 0
-     * @param recentlyActive whether it was heard from since the last check of the quorum
-     * @param inflightMessages how many appends are under way
-     * @param inflightFull whether no more may be
-     * @param text how etcd prints it
+     * @param state etcd's name for the replication state: probing, replicating or waiting for a snapshot
+     * @param learner whether the member is a non-voting learner
+     * @param paused whether sending is paused until the member responds
+     * @param pendingSnapshot the index of the snapshot being sent, or 0
+     * @param requestedSnapshot the minimum index of a snapshot that the member requested, or 0
+     * @param committed the commit index that the member last reported, or 0
+     * @param commitGroup the member's commit group, or 0
+     * @param recentlyActive whether the member has responded since the last quorum check
+     * @param inflightMessages the number of unacknowledged appends
+     * @param inflightFull whether the limit for unacknowledged appends has been reached
+     * @param text the progress as etcd formats it
      */
     public record PeerProgress(
             long id,
@@ -74,7 +74,7 @@ public record Status(
                 leading == null ? List.of() : leading.progress());
     }
 
-    /** The JSON that etcd's library makes of it, with the members ascending. */
+    /** Returns this status as JSON in the format of etcd's raft library, with the members sorted by ID. */
     public String toJson() {
         StringJoiner members = new StringJoiner(",", "{", "}");
         for (PeerProgress peer : progress) {

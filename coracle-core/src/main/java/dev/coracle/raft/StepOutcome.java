@@ -1,14 +1,14 @@
 package dev.coracle.raft;
 
-/** What became of a message that was stepped. */
+/** The outcome of passing a message to {@link RawNode#step}. */
 public enum StepOutcome {
-    /** Taken; perhaps ignored, as late messages are. */
+    /** The message was processed, or was ignored because it is outdated. */
     OK(""),
-    /** A proposal that was not appended and never will be. */
+    /** The message was a proposal that was dropped, and will never be appended. */
     PROPOSAL_DROPPED("raft proposal dropped"),
-    /** A type that only the server itself may use. */
+    /** The message was rejected because its type is internal to a server. */
     LOCAL_MESSAGE("raft: cannot step raft local message"),
-    /** An answer from a node that is not a member. */
+    /** The message was rejected because it is a response from a node that is not a member. */
     PEER_NOT_FOUND("raft: cannot step as peer not found");
 
     private final String etcdText;
@@ -17,7 +17,7 @@ public enum StepOutcome {
         this.etcdText = etcdText;
     }
 
-    /** The text of etcd's error, empty for {@link #OK}. */
+    /** Returns etcd's error message for this outcome, or an empty string for {@link #OK}. */
     public String etcdText() {
         return etcdText;
     }

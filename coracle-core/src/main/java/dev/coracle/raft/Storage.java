@@ -4,22 +4,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the core reads of the log that is already stored. Called only on the thread that drives the core. Anything thrown
- * but the two exceptions of {@link #entries} ends the server.
+ * The Raft core's read access to the persisted log. It is called only on the thread that drives the core. Any exception
+ * other than the two that {@link #entries} declares is fatal for the server.
  */
 public interface Storage {
-    /** Returned by {@link #term} for an index before {@code firstIndex() - 1}. */
+    /** The value that {@link #term} returns for an index before {@code firstIndex() - 1}. */
     long COMPACTED = -1;
-    /** Returned by {@link #term} for an index after {@code lastIndex()}. */
+    /** The value that {@link #term} returns for an index after {@code lastIndex()}. */
     long UNAVAILABLE = -2;
 
-    /** What was stored when the server starts. */
+    /** The persisted hard state and cluster configuration with which a server starts. */
     record InitialState(HardState hardState, ConfState confState) {}
 
-    /** The entries begin before {@link #firstIndex}: only a snapshot has them. */
+    /** Thrown if requested entries precede {@link #firstIndex}, because they have been compacted into a snapshot. */
     final class CompactedException extends Exception {
         private static final long serialVersionUID = 1L;
-        /** The one instance; it has no stack trace. */
+        /** The shared instance of this exception, which has no stack trace. */
         @SuppressWarnings("StaticAssignmentOfThrowable")
         public static final CompactedException INSTANCE = new CompactedException();
 
@@ -28,10 +28,10 @@ public interface Storage {
         }
     }
 
-    /** An entry is not there. */
+    /** Thrown if a requested entry is not available in the storage. */
     final class UnavailableException extends Exception {
         private static final long serialVersionUID = 1L;
-        /** The one instance; it has no stack trace. */
+        /** The shared instance of this exception, which has no stack trace. */
         @SuppressWarnings("StaticAssignmentOfThrowable")
         public static final UnavailableException INSTANCE = new UnavailableException();
 
@@ -41,49 +41,52 @@ public interface Storage {
     }
 
     /**
-     * The hard state and the configuration of the newest snapshot.
+     * Returns the persisted hard state, and the configuration of the latest snapshot.
      *
-     * <p>At most one configuration change may follow the commit index in the log; otherwise two leaders can be elected. Unless
-     * entries and hard state are stored atomically, raise the commit index at each start to the last but one change in the
-     * log, which the last one proves to be committed.
+     * <p>At most one configuration change may follow the commit index in the log, or two leaders could be elected.
+     * Unless entries and hard state are stored atomically, raise the commit index at each start to the second-to-last
+     * change in the log. The presence of the last change proves that it was committed.
      */
     InitialState initialState();
 
     /**
-     * The entries in [low, high), as many as fit into {@code maxSize} bytes by {@link Entry#encodedSize}, but at least
-     * one. The list is never changed afterwards.
+     * Returns as many entries from the range [low, high) as fit into {@code maxSize} bytes by
+     * {@link Entry#encodedSize}, but at least one. The list must not change afterward.
      */
     List<Entry> entries(long low, long high, long maxSize) throws CompactedException, UnavailableException;
 
     /**
-     * The same entries, to be sent to a member or to be applied. Storage that does not have them at hand may return {@code null},
-     * fetch them meanwhile, and have its driver call {@link RawNode#entriesFetched} with {@code fetch}, whereupon it is
-     * asked again; until then it may be asked for the same entries several times.
+     * Returns entries like {@link #entries(long, long, long)}, but may load them asynchronously. In that case, return
+     * {@code null}, and have {@link RawNode#entriesFetched} called with {@code fetch} when the entries are available.
+     * The core then requests them again, and may also do so before then.
      */
     default @Nullable List<Entry> entries(long low, long high, long maxSize, EntryFetch fetch)
             throws CompactedException, UnavailableException {
         return entries(low, high, maxSize);
     }
 
-    /** The term of the entry at {@code index}, known from {@code firstIndex() - 1} on; or one of the constants here. */
+    /**
+     * Returns the term of the entry at the given index, which is known from {@code firstIndex() - 1} on. Returns
+     * {@link #COMPACTED} or {@link #UNAVAILABLE} for an index outside that range.
+     */
     long term(long index);
 
-    /** The index of the last entry. */
+    /** Returns the index of the last stored entry. */
     long lastIndex();
 
-    /** The index of the first entry that has not been compacted into a snapshot; of an empty log, the next one. */
+    /** Returns the index of the first entry that has not been compacted, or the next index if the log is empty. */
     long firstIndex();
 
-    /** The newest snapshot, or {@code null} while there is none to be had right now. */
+    /** Returns the latest snapshot, or {@code null} if none is currently available. */
     @Nullable
     Snapshot snapshot();
 
     /**
-     * A snapshot for a member, or {@code null} while there is none to be had right now; then it is asked for again at
-     * each of the member's answers.
+     * Returns a snapshot to send to a member, or {@code null} if none is currently available. In that case, the core
+     * asks again after the member's next response.
      *
-     * @param atLeast the least index that it must have reached: 0, or more where the member has asked for a snapshot
-     * @param to the member
+     * @param atLeast the minimum index of the snapshot, which is 0 unless the member requested a snapshot
+     * @param to the receiving member's ID
      */
     default @Nullable Snapshot snapshot(long atLeast, long to) {
         Snapshot newest = snapshot();

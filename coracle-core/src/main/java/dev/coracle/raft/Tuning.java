@@ -1,6 +1,6 @@
 package dev.coracle.raft;
 
-/** The switches that may be thrown while a server runs. They begin as the configuration says. */
+/** The settings that can be changed while a server is running. Their initial values come from its configuration. */
 final class Tuning {
     long priority;
     boolean checkQuorum;

@@ -1,12 +1,9 @@
 package dev.coracle.raft;
 
-/** How a leader counts the bytes of proposals against {@link RaftConfig.Builder#maxUncommittedSize}. */
+/** Determines which entries a leader counts against {@link RaftConfig.Builder#maxUncommittedSize}. */
 public enum UncommittedSizeRule {
-    /** Until they are applied, whoever proposed them: etcd's rule. */
+    /** Counts all entries until they have been applied, as etcd does. */
     UNTIL_APPLIED,
-    /**
-     * Until they are handed out to be applied, and only what this leader appended itself, not what it found in its log
-     * at its election: raft-rs's rule.
-     */
+    /** Counts only the entries that this leader appended, until they are handed to the application, as raft-rs does. */
     UNTIL_HANDED_OUT
 }

@@ -24,7 +24,10 @@ final class Unstable {
 
     private boolean snapshotInProgress;
 
-    /** Entry i of the log is {@code array[start + i - offset]}. Slots below {@code end} are never written again. */
+    /**
+     * The unstable entries. Log index i is at {@code array[start + i - offset]}, and slots below {@code end} are never
+     * overwritten.
+     */
     private Entry[] array = NOTHING;
 
     private int start;
@@ -93,17 +96,18 @@ final class Unstable {
         return snapshotInProgress ? null : snapshot;
     }
 
-    /** Everything is handed out now. */
+    /** Marks all unstable entries and the snapshot as handed to storage. */
     void acceptInProgress() {
         offsetInProgress = offset + size();
         snapshotInProgress = snapshot != null;
     }
 
     /**
-     * Storage confirmed everything up to an entry. NB: a snapshot before that entry must have been confirmed earlier or be
-     * confirmed with it, or the log would end at the snapshot, below what is committed. It is, since storage answers in
-     * the order of its work and a write that fails is the end of the server. Of an entry that was handed out and then
-     * replaced, storage confirms the older version: its term tells, and nothing happens.
+     * Handles storage's confirmation of all entries up to the given one. A confirmation of an entry that has since been
+     * overwritten is recognized by its term, and ignored.
+     *
+     * <p>A snapshot before that entry must be confirmed earlier or together with it, or the log would end below the
+     * commit index. That holds because storage responds in order, and a failed write stops the server.
      */
     void stableTo(long term, long index) {
         long ours = termOrNone(index);
@@ -131,7 +135,7 @@ final class Unstable {
         }
     }
 
-    /** Storage confirmed the snapshot. */
+    /** Handles storage's confirmation of the snapshot. */
     void stableSnapshotTo(long index) {
         if (snapshot != null && snapshot.index() == index) {
             snapshot = null;
@@ -139,7 +143,7 @@ final class Unstable {
         }
     }
 
-    /** Everything is replaced by a snapshot. */
+    /** Replaces all unstable entries with a snapshot. */
     void restore(Snapshot replacement) {
         offset = replacement.index() + 1;
         offsetInProgress = offset;
@@ -158,7 +162,7 @@ final class Unstable {
             append(entries, size());
         } else if (from <= offset) {
             log.info("replace the unstable entries from index %d", from);
-            // What storage confirmed at and after it is void as well.
+            // The new entries also replace persisted entries, so restart the unstable part at their first index.
             array = NOTHING;
             start = 0;
             end = 0;
@@ -168,7 +172,7 @@ final class Unstable {
         } else {
             log.info("truncate the unstable entries before index %d", from);
             int kept = (int) (from - offset);
-            // Views of the array show the slots behind the cut: it is not written again.
+            // Copy the array instead of overwriting it, because existing views still refer to the truncated slots.
             array = copyOf(kept, kept + entries.size());
             start = 0;
             end = kept;

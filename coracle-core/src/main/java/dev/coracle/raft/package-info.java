@@ -1,9 +1,9 @@
 /**
- * The consensus core. {@link dev.coracle.raft.RawNode} is the door: ticks and messages go in, a
- * {@link dev.coracle.raft.Ready} with everything to store, send and apply comes out. Nothing here reads a clock,
- * starts a thread or touches a file.
+ * The Raft consensus core, which uses no clocks, threads or files. The entry point is {@link dev.coracle.raft.RawNode},
+ * which consumes ticks and messages, and produces a {@link dev.coracle.raft.Ready} with everything to store, send and
+ * apply.
  *
- * <p>Node ids are unsigned 64-bit numbers; indexes and terms are non-negative {@code long}s.
+ * <p>Node IDs are unsigned 64-bit numbers. Indexes and terms are non-negative {@code long} values.
  */
 @NullMarked
 package dev.coracle.raft;

@@ -18,13 +18,13 @@ public final class Changer {
     private Changer() {}
 
     /**
-     * What a change leads to.
+     * The result of a configuration change.
      *
-     * @param configuration the configuration from now on
-     * @param changes the members that came and went, in that order
+     * @param configuration the new configuration
+     * @param changes the added and removed members, in order
      */
     public record Result(Configuration configuration, List<MemberChange> changes) {
-        /** Copies the list. */
+        /** Creates a result with an unmodifiable copy of the changes. */
         public Result {
             changes = List.copyOf(changes);
         }
@@ -197,7 +197,7 @@ public final class Changer {
             return new Result(new Configuration(voters, outgoing, autoLeave, learners, learnersNext), changes);
         }
 
-        /** What must hold of every configuration, before a change and after it. */
+        /** Checks the invariants that every configuration must satisfy, before and after a change. */
         private void checkInvariants() throws InvalidConfChangeException {
             IdSet all = voters.union(outgoing).union(learners).union(learnersNext);
             requireNone(all, id -> !members.contains(id), "no progress for %s");

@@ -8,7 +8,7 @@ import dev.coracle.raft.tracker.Configuration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Makes a configuration from its stored form. */
+/** Rebuilds a configuration from its stored form. */
 public final class Restore {
     private Restore() {}
 
@@ -47,7 +47,9 @@ public final class Restore {
                 .configuration();
     }
 
-    /** What makes the incoming half of a joint configuration, and the learners, out of the outgoing half. */
+    /**
+     * Returns the changes that turn the outgoing voters of a joint configuration into its incoming voters and learners.
+     */
     private static List<ConfChangeSingle> changesToIncoming(ConfState confState) {
         List<ConfChangeSingle> changes = new ArrayList<>();
         addAll(changes, ConfChangeType.REMOVE_NODE, confState.votersOutgoing());

@@ -1,12 +1,12 @@
 package dev.coracle.raft.quorum;
 
-/** Up to which index each voter has acknowledged. */
+/** Provides the highest log index that each voter has acknowledged. */
 @FunctionalInterface
 public interface AckedIndexes {
     /** The highest index that {@code id} has acknowledged; 0 if none. */
     long ackedIndex(long id);
 
-    /** Tells whether anything has been heard from {@code id}. Matters to descriptions only. */
+    /** Returns true if the voter has responded at all. This affects only descriptions. */
     default boolean isKnown(long id) {
         return true;
     }

@@ -1,6 +1,6 @@
 package dev.coracle.raft.quorum;
 
-/** Which group, a data centre perhaps, each voter belongs to. */
+/** Maps each voter to its commit group, such as a data center. */
 @FunctionalInterface
 public interface Groups {
     /** The group of {@code id}, or 0 if it has none. */

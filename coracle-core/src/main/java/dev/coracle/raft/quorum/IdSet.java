@@ -7,11 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable set of node ids, ascending as unsigned numbers. Whoever walks it by position meets the same order on
- * every run, which is what makes the core's output reproducible.
+ * An immutable set of node IDs, sorted as unsigned numbers. Its fixed iteration order keeps the core's output
+ * deterministic.
  */
 public final class IdSet {
-    /** No ids. */
+    /** The empty set. */
     public static final IdSet EMPTY = new IdSet(new long[0]);
 
     /** Strictly ascending by {@link Long#compareUnsigned}; never changed. */
@@ -21,7 +21,7 @@ public final class IdSet {
         this.ids = ids;
     }
 
-    /** The set of {@code ids}, in whatever order and however often each is given. */
+    /** Returns a set of the given IDs, which may be unsorted and contain duplicates. */
     public static IdSet of(long... ids) {
         if (ids.length == 0) {
             return EMPTY;
@@ -91,7 +91,7 @@ public final class IdSet {
         return -(low + 1);
     }
 
-    /** This set and {@code id}. */
+    /** Returns this set with the given ID added. */
     public IdSet with(long id) {
         int position = positionOf(id);
         if (position >= 0) {
@@ -105,7 +105,7 @@ public final class IdSet {
         return new IdSet(longer);
     }
 
-    /** This set but for {@code id}. */
+    /** Returns this set with the given ID removed. */
     public IdSet without(long id) {
         int position = positionOf(id);
         if (position < 0) {

@@ -14,18 +14,21 @@ public final class Joint {
         return Math.min(Majority.committedIndex(incoming, acked), Majority.committedIndex(outgoing, acked));
     }
 
-    /** The same as {@link Majority#committedIndex(IdSet, AckedIndexes, Groups)} says of each half. */
+    /**
+     * Returns the highest index that both halves have committed by
+     * {@link Majority#committedIndex(IdSet, AckedIndexes, Groups)}.
+     */
     public static long committedIndex(IdSet incoming, IdSet outgoing, AckedIndexes acked, Groups groups) {
         return Math.min(
                 Majority.committedIndex(incoming, acked, groups), Majority.committedIndex(outgoing, acked, groups));
     }
 
-    /** Tells whether both halves are of two groups or more; an absent half is. */
+    /** Checks whether each half has voters in at least two commit groups. An empty half passes. */
     public static boolean spansGroups(IdSet incoming, IdSet outgoing, Groups groups) {
         return Majority.spansGroups(incoming, groups) && Majority.spansGroups(outgoing, groups);
     }
 
-    /** How the vote stands: won if both halves are, lost if either is. */
+    /** Returns the result of a joint vote: won if both halves have a majority, and lost if either cannot get one. */
     public static VoteResult voteResult(IdSet incoming, IdSet outgoing, Votes votes) {
         VoteResult one = Majority.voteResult(incoming, votes);
         VoteResult other = Majority.voteResult(outgoing, votes);
@@ -35,7 +38,7 @@ public final class Joint {
         return one == VoteResult.LOST || other == VoteResult.LOST ? VoteResult.LOST : VoteResult.PENDING;
     }
 
-    /** Draws what the voters of both halves have acknowledged, each voter once. */
+    /** Formats a chart of the acknowledged indexes of all voters in both halves. */
     public static String describe(IdSet incoming, IdSet outgoing, AckedIndexes acked) {
         return Majority.describe(incoming.union(outgoing), acked);
     }

@@ -3,13 +3,13 @@ package dev.coracle.raft.quorum;
 import java.util.Locale;
 
 /**
- * Decisions by the majority of one set of voters.
+ * Computes commit indexes and vote results for the majority of one set of voters.
  *
- * <p>The empty set agrees to everything. It is no configuration of its own, but the absent half of a joint one, which
- * must never hold the other half back.
+ * <p>The empty set agrees to everything. It represents the absent half of a joint configuration, which must never block
+ * the other half.
  */
 public final class Majority {
-    /** The index that the empty set has committed: everything. Printed "∞". */
+    /** The commit index of an empty set of voters, which is printed as "∞". */
     public static final long EVERYTHING = Long.MAX_VALUE;
 
     private Majority() {}
@@ -23,8 +23,8 @@ public final class Majority {
         if (size == 0) {
             return EVERYTHING;
         }
-        // The answer is 0 or some voter's own index. Counting for each is quadratic, but needs no array to sort in, and
-        // clusters are small.
+        // The result is 0 or one of the voters' indexes. Counting for each is quadratic, but avoids allocating an array
+        // to sort, and clusters are small.
         long committed = 0;
         for (int i = 0; i < size; i++) {
             long candidate = acked.ackedIndex(voters.at(i));
@@ -36,9 +36,9 @@ public final class Majority {
     }
 
     /**
-     * The highest index that a majority of {@code voters} and, besides, voters of two groups have acknowledged: it
-     * outlives the loss of any one group. Where all voters are of one group, the majority alone decides; where some have
-     * no group, and the others are not of two, every voter must have acknowledged it. Never above what the majority has.
+     * Returns the highest index that is on a majority of the voters and in two commit groups, so that it survives the
+     * loss of any one group. If all voters are in one group, a majority is enough. If some voters have no group and the
+     * rest share one, all voters must have the index.
      */
     public static long committedIndex(IdSet voters, AckedIndexes acked, Groups groups) {
         long committed = committedIndex(voters, acked);
@@ -56,7 +56,7 @@ public final class Majority {
             } else if (group == firstGroup) {
                 firstIndex = Math.max(firstIndex, index);
             } else if (index > firstIndex) {
-                // The leading group changes; the one that led is the best of the others.
+                // Another group now has the highest index, so the previous best becomes the second best.
                 secondIndex = firstIndex;
                 firstGroup = group;
                 firstIndex = index;
@@ -70,7 +70,7 @@ public final class Majority {
         return allGrouped ? committed : lowest;
     }
 
-    /** Tells whether {@code voters} are of two groups or more, without voters too. */
+    /** Checks whether the voters are in at least two commit groups. An empty set passes. */
     public static boolean spansGroups(IdSet voters, Groups groups) {
         long found = 0;
         for (int i = 0; i < voters.size(); i++) {
@@ -93,7 +93,10 @@ public final class Majority {
         return count;
     }
 
-    /** How the vote of {@code voters} stands (§5.2). Votes of others do not count. Won without voters. */
+    /**
+     * Returns the current result of a vote among the given voters (§5.2), ignoring other nodes. An empty set always
+     * wins.
+     */
     public static VoteResult voteResult(IdSet voters, Votes votes) {
         int size = voters.size();
         if (size == 0) {
@@ -119,14 +122,14 @@ public final class Majority {
         return size / 2 + 1;
     }
 
-    /** The text of a committed index. */
+    /** Formats a commit index, using "∞" for {@link #EVERYTHING}. */
     public static String indexText(long committedIndex) {
         return committedIndex == EVERYTHING ? "∞" : Long.toString(committedIndex);
     }
 
     /**
-     * Draws what {@code voters} have acknowledged, one line for each, with a bar as long as there are voters behind it.
-     * For people and for conformance scripts.
+     * Formats a bar chart of the voters' acknowledged indexes, for debugging and conformance scripts. A bar's length is
+     * the number of voters with a lower index.
      */
     public static String describe(IdSet voters, AckedIndexes acked) {
         int size = voters.size();

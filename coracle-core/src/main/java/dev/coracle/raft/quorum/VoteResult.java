@@ -1,12 +1,12 @@
 package dev.coracle.raft.quorum;
 
-/** How a vote stands. */
+/** The current result of an election. */
 public enum VoteResult {
-    /** Votes that are still out decide it. */
+    /** The result depends on votes that are still outstanding. */
     PENDING("VotePending"),
-    /** A majority can no longer say yes. */
+    /** Too many voters have rejected the candidate for it to get a majority. */
     LOST("VoteLost"),
-    /** A majority said yes. */
+    /** A majority has voted for the candidate. */
     WON("VoteWon");
 
     private final String etcdName;
@@ -15,7 +15,7 @@ public enum VoteResult {
         this.etcdName = etcdName;
     }
 
-    /** The name that etcd prints. */
+    /** Returns the name that etcd uses for this constant in logs and status output. */
     public String etcdName() {
         return etcdName;
     }

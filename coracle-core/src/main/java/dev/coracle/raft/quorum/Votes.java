@@ -1,6 +1,6 @@
 package dev.coracle.raft.quorum;
 
-/** What each voter has said. */
+/** Provides each voter's response in an election. */
 @FunctionalInterface
 public interface Votes {
     /** 1 if {@code id} said yes, -1 if it said no, 0 if it has not answered. */

@@ -4,14 +4,14 @@ import dev.coracle.raft.quorum.Groups;
 import dev.coracle.raft.quorum.IdSet;
 import java.util.Arrays;
 
-/** The groups that members were assigned to. Looking up allocates nothing. */
+/** The assignment of members to commit groups, such as data centers. Lookups do not allocate. */
 public final class CommitGroups implements Groups {
     private IdSet ids = IdSet.EMPTY;
 
     /** The group, never 0, of the id at the same position in {@link #ids}. */
     private long[] groups = {};
 
-    /** Nobody has a group. */
+    /** Creates an assignment in which no member has a group. */
     public CommitGroups() {}
 
     @Override

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public final class Configuration {
-    /** No members. */
+    /** The configuration without members. */
     public static final Configuration EMPTY =
             new Configuration(IdSet.EMPTY, IdSet.EMPTY, false, IdSet.EMPTY, IdSet.EMPTY);
 
@@ -82,7 +82,7 @@ public final class Configuration {
         return allVoters;
     }
 
-    /** All to whom a leader replicates. */
+    /** Returns all voters and learners, to which a leader replicates its log. */
     public IdSet members() {
         return members;
     }
@@ -102,12 +102,12 @@ public final class Configuration {
         return learners.contains(id);
     }
 
-    /** Tells whether {@code id} gets the log. */
+    /** Checks whether the node is a voter or a learner. */
     public boolean isMember(long id) {
         return members.contains(id);
     }
 
-    /** Tells whether one voter decides alone. It need not be the server that asks. */
+    /** Checks whether the configuration has exactly one voter, which need not be this server. */
     public boolean isSingleton() {
         return voters.size() == 1 && outgoing.isEmpty();
     }
@@ -117,7 +117,7 @@ public final class Configuration {
         return Joint.committedIndex(voters, outgoing, acked);
     }
 
-    /** The highest index that the voters have acknowledged as {@link Joint} counts where groups matter. */
+    /** Returns the highest index that is committed under the group commit rule of {@link Joint}. */
     public long committedIndex(AckedIndexes acked, Groups groups) {
         return Joint.committedIndex(voters, outgoing, acked, groups);
     }
@@ -127,12 +127,12 @@ public final class Configuration {
         return Joint.spansGroups(voters, outgoing, groups);
     }
 
-    /** How the vote stands as {@link Joint#voteResult} counts. */
+    /** Returns the current result of an election under this configuration; see {@link Joint#voteResult}. */
     public VoteResult voteResult(Votes votes) {
         return Joint.voteResult(voters, outgoing, votes);
     }
 
-    /** The form in which it is stored with snapshots. */
+    /** Converts this configuration to the form that is stored in snapshots. */
     public ConfState toConfState() {
         return new ConfState(voters.toList(), learners.toList(), outgoing.toList(), learnersNext.toList(), autoLeave);
     }

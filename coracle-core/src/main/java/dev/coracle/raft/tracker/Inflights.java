@@ -4,15 +4,17 @@ import dev.coracle.raft.Check;
 import java.util.Arrays;
 
 /**
- * The appends to one member that have been sent and not been answered, oldest first: a window of limited count and
- * bytes.
+ * A sliding window of the unacknowledged appends to one member, oldest first, limited by count and by bytes.
  *
- * <p>The limit in bytes is soft: an append is let in while the window is below it, and may take it beyond.
+ * <p>The byte limit is soft: an append is allowed while the window is below the limit, even if it then exceeds it.
  */
 public final class Inflights {
     private static final int INITIAL_CAPACITY = 4;
 
-    /** At least 0. May be lowered below {@link #count}: the window is full then until enough is answered. */
+    /**
+     * The maximum number of in-flight appends. It may be lowered below {@link #count}, which keeps the window full
+     * until enough are acknowledged.
+     */
     private int maxMessages;
 
     private final long maxBytes;
@@ -81,13 +83,13 @@ public final class Inflights {
         }
     }
 
-    /** Changes the limit of appends; 0 lets none in any more. */
+    /** Changes the maximum number of in-flight appends; 0 blocks all further appends. */
     public void setMaxMessages(int maxMessages) {
         Check.that(maxMessages >= 0, "in-flight window: maxMessages %d must not be negative", maxMessages);
         this.maxMessages = maxMessages;
     }
 
-    /** Tells whether the window lets no append in, however few are under way. */
+    /** Checks whether the limit is 0, so that no append is allowed even in an empty window. */
     public boolean isClosed() {
         return maxMessages == 0;
     }
@@ -97,7 +99,7 @@ public final class Inflights {
         return 2L * Long.BYTES * indexes.length;
     }
 
-    /** Gives back the memory of an empty window. */
+    /** Frees the window's buffers if it is empty. */
     public void freeBuffer() {
         if (count == 0) {
             indexes = new long[0];
@@ -116,12 +118,12 @@ public final class Inflights {
         return count;
     }
 
-    /** Their payload bytes. */
+    /** Returns the total payload size of the in-flight appends. */
     public long bytes() {
         return bytes;
     }
 
-    /** Forgets all. */
+    /** Removes all appends from the window. */
     public void reset() {
         start = 0;
         count = 0;

@@ -1,9 +1,9 @@
 package dev.coracle.raft.tracker;
 
 /**
- * One member came or went. Of several for one id the order counts: a member that is removed and added again starts
- * afresh.
+ * The addition or removal of one member. Order matters: a member that is removed and added again starts with new
+ * progress.
  *
- * @param added whether it came, else it went
+ * @param added true if the member was added, and false if it was removed
  */
 public record MemberChange(long id, boolean added) {}

@@ -23,8 +23,8 @@ public final class Progress {
     private long next;
 
     /**
-     * The highest commit index in flight to the member. It may be above {@code next - 1}, for a leader sends its commit
-     * index as it is; falls when messages may have been lost, so that it is sent again.
+     * The highest commit index that has been sent to the member. It may exceed {@code next - 1}. It is lowered when
+     * messages may have been lost, so that the commit index is sent again.
      */
     private long sentCommit;
 
@@ -43,16 +43,17 @@ public final class Progress {
     private boolean recentlyActive;
 
     /**
-     * Whether to wait for an answer before the next append. Probing: an append with entries is out. Replicating: the
-     * window was full after the last append. The window itself is not asked, for after a heartbeat's answer one more
-     * append must get out even if it is full: else, had all in it been lost, nothing would ever be sent again.
+     * Whether the next append must wait for a response. While probing, an append with entries is outstanding. While
+     * replicating, the window was full after the last append. This is a separate flag so that a heartbeat response can
+     * allow one more append despite a full window; otherwise replication would stall if all in-flight appends were
+     * lost.
      */
     private boolean paused;
 
     /** The appends with entries under way; empty unless replicating. */
     private final Inflights inflights;
 
-    /** A member of whose log nothing is known, to be probed with the entry before {@code next}. */
+    /** Creates the progress of a member whose log is unknown, to be probed starting at {@code next}. */
     public Progress(long next, Inflights inflights) {
         Check.that(next > 0, "next %d of a new member must be positive", next);
         this.next = next;
@@ -94,7 +95,7 @@ public final class Progress {
         return committed;
     }
 
-    /** The member has told its commit index. */
+    /** Records the commit index that the member has reported. */
     public void updateCommitted(long index) {
         committed = Math.max(committed, index);
     }
@@ -122,12 +123,12 @@ public final class Progress {
         this.paused = paused;
     }
 
-    /** Notes that the member was heard of, or begins a new period of listening. */
+    /** Records that the member has responded, or clears that flag for the next quorum check. */
     public void setRecentlyActive(boolean recentlyActive) {
         this.recentlyActive = recentlyActive;
     }
 
-    /** Probes from behind what is known to match, and from behind the snapshot if one was under way. */
+    /** Switches to probing, starting after the match index or after a snapshot that was being sent. */
     public void becomeProbe() {
         // Only in the snapshot state is there a pending snapshot, and only if it was not reported as failed.
         next = Math.max(match, pendingSnapshot) + 1;
@@ -135,20 +136,20 @@ public final class Progress {
         lowerSentCommit();
     }
 
-    /** Replicates from behind what is known to match. */
+    /** Switches to pipelined replication, starting after the match index. */
     public void becomeReplicate() {
         next = match + 1;
         enter(ProgressState.REPLICATE);
     }
 
-    /** The member wants a snapshot that covers everything up to {@code index}, whatever its log holds. */
+    /** Records that the member has requested a snapshot that covers at least {@code index}. */
     public void requestSnapshot(long index) {
         if (state == ProgressState.SNAPSHOT) {
-            // One is under way. Should it not do, the member will ask again.
+            // A snapshot is already being sent. If it is too old, the member will ask again.
             return;
         }
         if (state == ProgressState.REPLICATE) {
-            // It refuses what was sent ahead.
+            // Stop pipelining, because the member rejects appends while it waits for the snapshot.
             becomeProbe();
         }
         requestedSnapshot = index;
@@ -176,7 +177,10 @@ public final class Progress {
         inflights.reset();
     }
 
-    /** Notes that the snapshot did not arrive. To be called before {@link #becomeProbe}, which would build on it. */
+    /**
+     * Records that the snapshot transfer failed. Call this before {@link #becomeProbe}, which would otherwise resume
+     * after the snapshot.
+     */
     public void clearPendingSnapshot() {
         pendingSnapshot = 0;
     }
@@ -190,7 +194,7 @@ public final class Progress {
             case PROBE -> paused |= count > 0;
             case REPLICATE -> {
                 if (count > 0) {
-                    // Optimistic: the next append goes out before the answer to this one is in.
+                    // Advance optimistically, so that the next append can be sent before this one is acknowledged.
                     next += count;
                     inflights.add(next - 1, payloadBytes);
                 }
@@ -206,17 +210,17 @@ public final class Progress {
     }
 
     /**
-     * Tells whether an append would tell the member of a higher commit index than what is in flight does. Beyond its
-     * own log a member cannot commit, so what was sent up to there is enough.
+     * Checks whether sending an append would let the member commit more. A member cannot commit beyond the entries sent
+     * to it, so a commit index that already covers them is enough.
      */
     public boolean canBumpCommit(long commit) {
         return commit > sentCommit && sentCommit < next - 1;
     }
 
     /**
-     * The member has accepted everything up to {@code index}.
+     * Records that the member has acknowledged all entries up to {@code index}.
      *
-     * @return whether that is news
+     * @return true if the match index advanced
      */
     public boolean maybeUpdate(long index) {
         if (index <= match) {
@@ -229,11 +233,11 @@ public final class Progress {
     }
 
     /**
-     * The member has rejected the append that follows {@code rejected}. Answers may be late or doubled, so the
-     * rejection counts only if it can be one of what was sent last.
+     * Handles the member's rejection of the append after index {@code rejected}. Late and duplicate rejections are
+     * ignored.
      *
-     * @param hint where the member's log may agree
-     * @return whether it counted; then the next append is to be sent from {@link #next}
+     * @param hint the highest index at which the member's log may match
+     * @return true if the rejection was current, in which case the next append must start at {@link #next}
      */
     public boolean maybeDecreaseTo(long rejected, long hint) {
         if (state == ProgressState.REPLICATE) {
@@ -242,7 +246,7 @@ public final class Progress {
             }
             next = match + 1;
         } else {
-            // A probe is sent from next and nothing follows it, so next tells which rejection is genuine.
+            // Only one probe is outstanding, so a current rejection must refer to the entry before next.
             if (next - 1 != rejected) {
                 return false;
             }
@@ -253,12 +257,12 @@ public final class Progress {
         return true;
     }
 
-    /** The member may not have got what was sent from {@link #next} on, the commit index with it included. */
+    /** Lowers the sent commit index, because the messages from {@link #next} on may have been lost. */
     private void lowerSentCommit() {
         sentCommit = Math.min(sentCommit, next - 1);
     }
 
-    /** As etcd prints it. Whether the member is a learner is the configuration's to know. */
+    /** Formats this progress as etcd does. The caller passes whether the member is a learner. */
     public String describe(boolean learner) {
         StringBuilder text = new StringBuilder();
         text.append(state.etcdName())

@@ -15,7 +15,7 @@ public enum ProgressState {
         this.etcdName = etcdName;
     }
 
-    /** The name that etcd prints. */
+    /** Returns the name that etcd uses for this constant in logs and status output. */
     public String etcdName() {
         return etcdName;
     }

@@ -16,7 +16,7 @@ public final class ProgressTracker implements AckedIndexes {
     /** The progress of the id at the same position in {@link #ids}. */
     private Progress[] progress = {};
 
-    /** Without members. The limits are those of each member's {@link Inflights}. */
+    /** Creates a tracker without members, with the given limits for each member's {@link Inflights}. */
     public ProgressTracker(int maxInflightMessages, long maxInflightBytes) {
         this.maxInflightMessages = maxInflightMessages;
         this.maxInflightBytes = maxInflightBytes;
@@ -28,7 +28,7 @@ public final class ProgressTracker implements AckedIndexes {
         return position < 0 ? null : progress[position];
     }
 
-    /** How far the log of {@code id} is known to match; what commits is counted by this. */
+    /** Returns the member's match index, from which the commit index is computed. */
     @Override
     public long ackedIndex(long id) {
         Progress known = get(id);
@@ -59,7 +59,7 @@ public final class ProgressTracker implements AckedIndexes {
         return bytes;
     }
 
-    /** Gives back the memory of empty in-flight windows. */
+    /** Frees the buffers of all empty in-flight windows. */
     public void freeInflightBuffers() {
         for (Progress each : progress) {
             each.inflights().freeBuffer();
@@ -93,8 +93,8 @@ public final class ProgressTracker implements AckedIndexes {
     }
 
     /**
-     * Follows a change of the configuration. Who comes counts as active, for until the next check of the quorum nobody
-     * can expect to have heard of it, and only the active are sent snapshots.
+     * Adds and removes members after a configuration change. A new member starts as recently active, because it has had
+     * no chance to respond yet, and only active members are sent snapshots.
      *
      * @param lastIndex the last index of the leader's log, from which new members are probed
      */
