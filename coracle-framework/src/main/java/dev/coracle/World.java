@@ -39,6 +39,18 @@ import org.jspecify.annotations.Nullable;
  * @param networks connects the member to others
  */
 public record World(Clock clock, Disk disk, RandomGenerator random, Threads threads, Networks networks) {
+    /** The kind of tasks that a {@link Worker} runs. A host chooses the worker's thread pool by its purpose. */
+    public enum Purpose {
+        /** Tasks that may wait for the disk. This is the default. */
+        BLOCKING,
+
+        /** Short tasks that must run on time even while state machines or listeners block. */
+        TIMERS,
+
+        /** The application's listeners, which may block for any time. */
+        LISTENERS
+    }
+
     /**
      * Provides the threads and executors that run a member's work. For Coracle's own modules; applications do not need
      * this interface.
@@ -61,6 +73,11 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
          */
         default Worker worker(String name, Consumer<Throwable> onError) {
             return worker(name);
+        }
+
+        /** Returns a view of these threads whose new workers have the given purpose. The default implementation ignores the purpose. */
+        default Threads forPurpose(Purpose purpose) {
+            return this;
         }
 
         /** Runs a task that waits for the member's other threads to finish, such as a shutdown. */

@@ -1,6 +1,7 @@
 package dev.coracle.internal.member;
 
 import dev.coracle.Usage;
+import dev.coracle.World;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.GroupIdentity;
@@ -84,9 +85,10 @@ public final class GroupEffects implements AutoCloseable {
         Proposals proposals = new Proposals(node, resources.timing, clock);
         state = rules.state();
         limits = new Limits(state, settings, resources.threads.heap());
-        // A host runs the workers of this name where the application cannot block them.
-        worker = new EffectThread(() -> resources.threads.worker(
-                "coracle-timer-effects-" + Long.toUnsignedString(node.id()), resources.lifecycle::fail));
+        worker = new EffectThread(() -> resources
+                .threads
+                .forPurpose(World.Purpose.TIMERS)
+                .worker("coracle-timer-effects-" + Long.toUnsignedString(node.id()), resources.lifecycle::fail));
         Pacer pacer = new Pacer(limits, proposals, worker, resources.log);
 
         Closure closure = new Closure(state, proposals, identity.clusterId());

@@ -61,7 +61,9 @@ final class ListenerNotifier {
         this.timing = timing;
         this.log = log;
         this.listeners = List.copyOf(listeners);
-        this.worker = listeners.isEmpty() ? null : threads.worker(name);
+        this.worker = listeners.isEmpty()
+                ? null
+                : threads.forPurpose(World.Purpose.LISTENERS).worker(name);
     }
 
     /** Sets the source of the leader and the members. Never called if the start fails early. */

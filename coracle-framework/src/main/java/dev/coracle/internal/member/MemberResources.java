@@ -62,7 +62,8 @@ public final class MemberResources {
         log = new MemberLog(settings.group);
         timing = Timing.of(settings, clock);
         stoppedForApplication = new StopFuture(callbacks);
-        timer = new RequestTimer(threads.worker("coracle-timer-" + name, lifecycle::fail));
+        timer = new RequestTimer(
+                threads.forPurpose(World.Purpose.TIMERS).worker("coracle-timer-" + name, lifecycle::fail));
         worker = threads.worker("coracle-worker-" + name, lifecycle::fail);
         backupWorker = threads.worker("coracle-backup-" + name);
         listeners = new ListenerNotifier(

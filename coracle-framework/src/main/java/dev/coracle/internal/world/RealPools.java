@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
 /** Runs the work of a host's groups on its {@link HostPools}. */
 final class RealPools implements World.Pools {
     /**
-     * How long a stop may wait for a thread before it gets one of its own. Stops run the application's callbacks, which may
-     * wait for other stops, and so may hold all threads of the pool for ever.
+     * How long a replica's shutdown may wait for a pooled thread before it gets a dedicated one. A shutdown runs the
+     * application's callbacks, which may wait for other shutdowns and so occupy the whole pool.
      */
     private static final long STOP_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** How many groups publish one topic at once. */
+    /** The number of groups that can publish one topic concurrently. */
     private static final int PUBLISHER_THREADS = 8;
 
     private final RealThreads unshared;
@@ -45,6 +45,7 @@ final class RealPools implements World.Pools {
         return new GroupThreads(
                 group,
                 reserved,
+                World.Purpose.BLOCKING,
                 task -> pools.execute(Kind.CALLBACK, () -> Burst.run(2, task)),
                 task -> pools.execute(reserved ? Kind.CODEC : Kind.APPLY, task));
     }
@@ -67,12 +68,14 @@ final class RealPools implements World.Pools {
     private final class GroupThreads implements World.Threads {
         private final String group;
         private final boolean reserved;
+        private final World.Purpose purpose;
         private final Executor dependents;
         private final Executor codecs;
 
-        GroupThreads(String group, boolean reserved, Executor dependents, Executor codecs) {
+        GroupThreads(String group, boolean reserved, World.Purpose purpose, Executor dependents, Executor codecs) {
             this.group = group;
             this.reserved = reserved;
+            this.purpose = purpose;
             this.dependents = dependents;
             this.codecs = codecs;
         }
@@ -89,16 +92,17 @@ final class RealPools implements World.Pools {
 
         @Override
         public World.Worker worker(String name, Consumer<Throwable> onError) {
-            return PooledWorker.start(pools, poolOf(name), name, clock, onError);
+            Kind pool = switch (purpose) {
+                case BLOCKING -> reserved ? Kind.RESERVED : Kind.SLOW;
+                case TIMERS -> Kind.RESERVED;
+                case LISTENERS -> Kind.APPLY;
+            };
+            return PooledWorker.start(pools, pool, name, clock, onError);
         }
 
-        /** A worker's name tells what it runs. Timers must fire although state machines or listeners block. */
-        private Kind poolOf(String worker) {
-            if (worker.startsWith("coracle-listener")) {
-                return Kind.APPLY;
-            }
-            boolean timer = worker.startsWith("coracle-timer") || worker.equals("coracle-store-timer");
-            return reserved || timer ? Kind.RESERVED : Kind.SLOW;
+        @Override
+        public World.Threads forPurpose(World.Purpose wanted) {
+            return new GroupThreads(group, reserved, wanted, dependents, codecs);
         }
 
         @Override
@@ -108,7 +112,7 @@ final class RealPools implements World.Pools {
                 unshared.runToEnd(name, task);
                 return;
             }
-            World.Worker timer = worker("coracle-timer-stop");
+            World.Worker timer = forPurpose(World.Purpose.TIMERS).worker("coracle-timer-stop");
             AtomicReference<@Nullable Runnable> unclaimed = new AtomicReference<>(task);
             Runnable once = () -> {
                 Runnable claimed = unclaimed.getAndSet(null);
@@ -145,7 +149,7 @@ final class RealPools implements World.Pools {
         @Override
         public World.Threads reserved() {
             Executor steps = unshared.reserved().dependents();
-            return new GroupThreads(group, reserved, steps, steps);
+            return new GroupThreads(group, reserved, purpose, steps, steps);
         }
 
         @Override

@@ -59,7 +59,8 @@ class RealPoolsTest {
             Await.until(() -> blocked.get() == 3 * 8);
             proposeToEach(cluster, 9, 16);
             CompletableFuture<Boolean> fired = new CompletableFuture<>();
-            try (World.Worker timer = cluster.leader(1).threads.worker("coracle-timer-1")) {
+            try (World.Worker timer =
+                    cluster.leader(1).threads.forPurpose(World.Purpose.TIMERS).worker("any")) {
                 timer.schedule(() -> fired.complete(true), 1_000_000);
                 fired.join();
             }
@@ -123,7 +124,8 @@ class RealPoolsTest {
     void aWorkerRunsItsTasksInOrderWhateverTheyThrowAlsoAfterThePoolsAreClosed() {
         List<Throwable> errors = new CopyOnWriteArrayList<>();
         World.Pools pools = new RealThreads().share("pooled", System::nanoTime, errors::add);
-        World.Worker worker = pools.forGroup("a", false).worker("coracle-listener-a", errors::add);
+        World.Worker worker =
+                pools.forGroup("a", false).forPurpose(World.Purpose.LISTENERS).worker("any", errors::add);
         pools.close();
         List<Integer> order = new ArrayList<>();
         CompletableFuture<Boolean> last = new CompletableFuture<>();

@@ -43,7 +43,7 @@ public final class Scheduler implements AutoCloseable {
     public Scheduler(World world) {
         this.world = world;
         steps = world.threads().reserved().dependents();
-        timer = world.threads().worker("coracle-store-timer");
+        timer = world.threads().forPurpose(World.Purpose.TIMERS).worker("coracle-store-timer");
         timer.repeat(this::sweep, SWEEP_NANOS);
     }
 
