@@ -15,7 +15,7 @@ public interface PlacementDetails {
         /** Returns the host's maximum heap size in bytes, or 0 if it is unknown. */
         long heapBytes();
 
-        /** Returns the estimated size of the live objects on the host's heap, as of the last garbage collection. */
+        /** Returns the bytes in the host's heap that have survived garbage collections. They may include garbage, so placement ignores this figure. */
         long usedHeapBytes();
 
         /** Returns the host's free disk space in bytes, or -1 if it is unknown. */

@@ -7,9 +7,10 @@ import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
 import java.util.function.UnaryOperator;
+import javax.management.ObjectName;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the virtual machine about its heap. */
+/** Reads the size and usage of the JVM's heap. */
 final class RealHeap {
     /** G1's smallest regions, which waste the most. Assumed for collectors that are not known here. */
     private static final long SMALL_REGION_BYTES = 1 << 20;
@@ -73,6 +74,30 @@ final class RealHeap {
     /** On Java 17, G1's young collections fill the old generation without updating its use after collections. */
     private static @Nullable MemoryUsage afterLastCollection(MemoryPoolMXBean pool) {
         return pool.getName().equals("G1 Old Gen") ? pool.getUsage() : pool.getCollectionUsage();
+    }
+
+    /**
+     * Collects all garbage. {@code System.gc()} does nothing under {@code DisableExplicitGC}, and leaves the garbage in G1's
+     * old generation under {@code ExplicitGCInvokesConcurrent}. The JVM's diagnostic commands are not affected by these options.
+     */
+    static void collectGarbage() {
+        try {
+            HotSpotDiagnosticMXBean vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+            boolean concurrent = isOn(vm, "UseG1GC") && isOn(vm, "ExplicitGCInvokesConcurrent");
+            if (concurrent || isOn(vm, "DisableExplicitGC")) {
+                // A class histogram begins with a full collection.
+                ManagementFactory.getPlatformMBeanServer()
+                        .invoke(
+                                new ObjectName("com.sun.management:type=DiagnosticCommand"),
+                                concurrent ? "gcClassHistogram" : "gcRun",
+                                null,
+                                null);
+                return;
+            }
+        } catch (Exception | LinkageError | InternalError e) {
+            // The module jdk.management is missing, or this is not HotSpot.
+        }
+        System.gc();
     }
 
     private static boolean isOn(HotSpotDiagnosticMXBean vm, String option) {

@@ -91,7 +91,7 @@ public final class RealThreads implements World.Threads {
 
     @Override
     public void collectGarbage() {
-        System.gc();
+        RealHeap.collectGarbage();
     }
 
     @Override

@@ -3,14 +3,18 @@ package dev.coracle.internal.world;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RealHeapTest {
     /** Fills half of its heap with live objects, and prints the percentage that is reported after young collections alone. */
@@ -30,6 +34,37 @@ class RealHeapTest {
         }
     }
 
+    /** Keeps half of its heap live, leaves a further quarter as garbage in the old generation, and prints the percentage after a collection. */
+    static final class Litterer {
+        public static void main(String[] arguments) {
+            byte[][] chunks = new byte[(int) (RealHeap.USABLE_BYTES / 100 * 75 / 2_016)][];
+            Arrays.setAll(chunks, i -> new byte[2_000]);
+            RealHeap.collectGarbage();
+            for (int i = 0; i < chunks.length; i += 3) {
+                chunks[i] = null;
+            }
+            RealHeap.collectGarbage();
+            System.out.println(100 * RealHeap.liveBytes() / RealHeap.USABLE_BYTES);
+            Reference.reachabilityFence(chunks);
+        }
+    }
+
+    @ParameterizedTest
+    @Tag("slow")
+    @Timeout(60)
+    @ValueSource(
+            strings = {
+                "-XX:+UseSerialGC",
+                "-XX:+UseParallelGC -XX:+DisableExplicitGC",
+                "-XX:+UseG1GC",
+                "-XX:+UseG1GC -XX:+DisableExplicitGC",
+                "-XX:+UseG1GC -XX:+ExplicitGCInvokesConcurrent",
+                "-XX:+UseZGC"
+            })
+    void aForcedCollectionLeavesNoGarbage(String options) throws Exception {
+        assertThat(run(Litterer.class, "-Xmx128m " + options)).isBetween(45, 65);
+    }
+
     @Test
     void theSurvivorSpacesOfTheParallelCollectorAreNotUsable() {
         Map<String, String> options = Map.of("UseParallelGC", "true", "MaxHeapSize", "900", "MaxNewSize", "300");
@@ -41,20 +76,18 @@ class RealHeapTest {
     @Tag("slow")
     @Timeout(60)
     void whatYoungCollectionsOfG1HavePromotedCounts() throws Exception {
+        assertThat(run(Filler.class, "-Xms64m -Xmx64m -Xmn4m -XX:+UseG1GC -XX:InitiatingHeapOccupancyPercent=100"))
+                .isBetween(50, 70);
+    }
+
+    private static int run(Class<?> program, String options) throws IOException {
         ProcessBuilder command = new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xms64m",
-                "-Xmx64m",
-                "-Xmn4m",
-                "-XX:+UseG1GC",
-                "-XX:InitiatingHeapOccupancyPercent=100",
-                "-Xlog:disable",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Filler.class.getName());
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Xlog:disable");
+        command.command().addAll(List.of(options.split(" ")));
+        command.command().addAll(List.of("-cp", System.getProperty("java.class.path"), program.getName()));
         command.environment().remove("JAVA_TOOL_OPTIONS");
         try (BufferedReader output = command.start().inputReader()) {
-            assertThat(Integer.parseInt(output.readLine())).isBetween(50, 70);
+            return Integer.parseInt(output.readLine());
         }
     }
 }

@@ -49,6 +49,12 @@ final class PlacementBugs {
                     "if (heap.isFull()) {",
                     "if (heap.isFull() && ended) {"),
             new Mutant(
+                    "a target takes garbage for a full heap",
+                    "PLACEMENT_SETTLES",
+                    "internal/hosts/replicas/HeapGauge.java",
+                    "threads.collectGarbage();",
+                    ""),
+            new Mutant(
                     "source and target both vote",
                     "ZONES_ARE_DISPENSABLE",
                     "internal/membership/ChangeMembersTask.java",

@@ -51,7 +51,8 @@ public record Overview(CatalogueState state, Survey survey, Plan plan) {
                                 receivedBytes(row), ageOfMove.apply(row), lastFailure(row, failures.of(row))));
             }
         }
-        return new PlacementFigures(rooms, sizes, progress, new ZoneRisks(state, survey).atRisk(), zoneWarnings());
+        ZoneRisks zones = new ZoneRisks(state, survey);
+        return new PlacementFigures(rooms, sizes, progress, zones.atRisk(), zones.warnings());
     }
 
     private long receivedBytes(GroupRow row) {
@@ -76,10 +77,6 @@ public record Overview(CatalogueState state, Survey survey, Plan plan) {
                 .reduce((first, second) -> second)
                 .map(last -> "an earlier move to " + Ids.nameOf(last.host()) + " was undone: " + last.reason())
                 .orElse("");
-    }
-
-    public List<String> zoneWarnings() {
-        return new ZoneRisks(state, survey).warnings();
     }
 
     private boolean waitsForPause(GroupRow row) {

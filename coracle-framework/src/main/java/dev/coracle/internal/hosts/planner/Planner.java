@@ -21,7 +21,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -51,7 +50,7 @@ public final class Planner {
     private final List<Rearrange.Step> steps = new ArrayList<>();
     private final List<String> obstacles = new ArrayList<>();
     private final Map<String, String> reasons = new HashMap<>();
-    private final Set<Long> crowded = new TreeSet<>();
+    private boolean lacksHeap;
 
     /** Created at its first use, since it visits all rows, which a creation must not. */
     private @Nullable Rooms rooms;
@@ -94,9 +93,7 @@ public final class Planner {
     /** Like {@link #refusal}, and also by the size of a group. */
     private @Nullable String refusalOf(GroupRow row, long host) {
         String refusal = refusal(host, row.traits().type());
-        if (!rooms().fitsHeap(row, host)) {
-            crowded.add(host);
-        }
+        lacksHeap |= !rooms().fitsHeap(row, host);
         return refusal != null || rooms().fits(row, host) ? refusal : rooms().shortage(row, host);
     }
 
@@ -106,9 +103,9 @@ public final class Planner {
         return failure == null ? refusalOf(row, host) : failure.describe();
     }
 
-    /** The hosts whose heaps were too full for a replica that needs a place. Their figures may include garbage. */
-    public Set<Long> crowded() {
-        return crowded;
+    /** Whether a replica that needs a host did not fit into a heap. Snapshots may lower the estimated sizes. */
+    public boolean lacksHeap() {
+        return lacksHeap;
     }
 
     /** Why the voters apart from some cannot take a replica of a type. */
@@ -650,7 +647,7 @@ public final class Planner {
                             && moves.merge(target, share(row, target), Integer::sum) > MOVES_PER_HOST);
             (waits ? later : due).add(step);
         }
-        return new Plan(due, later, obstacles, reasons, crowded);
+        return new Plan(due, later, obstacles, reasons, lacksHeap);
     }
 
     private static List<Long> with(List<Long> hosts, long added) {

@@ -9,14 +9,18 @@ import dev.coracle.wal.WalOptions;
 import java.util.HashMap;
 import java.util.Map;
 
-/** What is left of each host's heap and disk beside the moves that are under way or planned. A replica that leaves counts until it is gone. */
+/**
+ * Computes the free heap and disk space of each host, after the moves that are in progress or planned. A replica that is
+ * leaving counts until it is gone. Only replicas count against a heap, because the JVM's own figures include garbage.
+ */
 public final class Rooms {
-    /** Half as much again as the free space below which the log takes no more commands. */
+    /** The disk space that must stay free: 1.5 times the amount below which the log refuses commands. */
     public static final long MIN_DISK_BYTES = WalOptions.DEFAULTS.lowSpaceBytes() * 3 / 2;
 
     public static final int MAX_HEAP_PERCENT = 80;
 
     private final Survey survey;
+    private final Map<Long, Long> usedHeapBytes = new HashMap<>();
     private final Map<Long, Long> reservedHeapBytes = new HashMap<>();
     private final Map<Long, Long> reservedDiskBytes = new HashMap<>();
     private final Map<Long, GroupSize> sizes = new HashMap<>();
@@ -54,7 +58,7 @@ public final class Rooms {
                 || needed(row, host).bytes() <= diskLeft(host);
     }
 
-    /** The figures by which a replica does not fit. */
+    /** Explains why a replica does not fit on a host, with the figures. */
     String shortage(GroupRow row, long host) {
         HostRoom room = survey.figuresOf(host).room();
         GroupSize needed = needed(row, host);
@@ -64,16 +68,24 @@ public final class Rooms {
                 + (ofDisk
                         ? text(needed.bytes()) + " on its disk: " + text(room.freeDiskBytes()) + " are free, and "
                                 + text(MIN_DISK_BYTES) + " must stay so"
-                        : text(needed.heapBytes()) + " in its heap: " + text(room.usedHeapBytes()) + " of "
-                                + text(room.heapBytes()) + " are in use, and " + MAX_HEAP_PERCENT + " % may be")
+                        : text(needed.heapBytes()) + " in its heap: its replicas take " + text(replicaHeapBytes(host))
+                                + " of " + text(room.heapBytes()) + ", and the limit is " + MAX_HEAP_PERCENT + " %")
                 + (reservedBytes == 0 ? "" : ", while other replicas bring " + text(reservedBytes));
     }
 
     private long heapLeft(long host) {
         HostRoom room = survey.figuresOf(host).room();
         return room.heapBytes() / 100 * MAX_HEAP_PERCENT
-                - room.usedHeapBytes()
+                - replicaHeapBytes(host)
                 - reservedHeapBytes.getOrDefault(host, 0L);
+    }
+
+    private long replicaHeapBytes(long host) {
+        return usedHeapBytes.computeIfAbsent(
+                host,
+                id -> survey.figuresOf(id).sizes().values().stream()
+                        .mapToLong(GroupSize::heapBytes)
+                        .sum());
     }
 
     private long diskLeft(long host) {
@@ -92,7 +104,7 @@ public final class Rooms {
                 Math.max(0, whole.heapBytes() - loaded.heapBytes()));
     }
 
-    /** A size for operators. */
+    /** Formats a size for messages. */
     public static String text(long bytes) {
         return bytes >= 10 << 20 ? (bytes >> 20) + " MiB" : ((bytes + 1023) >> 10) + " KiB";
     }

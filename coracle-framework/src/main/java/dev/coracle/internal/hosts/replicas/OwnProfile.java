@@ -13,8 +13,10 @@ import dev.coracle.internal.status.PlacementFigures.HostRoom;
 import dev.coracle.internal.status.Reception;
 import dev.coracle.node.NodeView;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,7 +28,7 @@ import java.util.stream.Collectors;
 /**
  * Describes this host to the planner. Thread-safe.
  *
- * @param types the number of replicas of each type, by its name; 0 for one on every host
+ * @param types the replica count of each group type, by type name; 0 means a replica on every host
  */
 public record OwnProfile(
         long id,
@@ -41,11 +43,7 @@ public record OwnProfile(
     /** A shorter log is not worth a snapshot. */
     private static final long MIN_LOG_BYTES = 4 << 10;
 
-    /** The profile; if {@code exact}, with the heap's use after a collection. */
-    public HostProfile get(boolean exact) {
-        if (exact) {
-            heap.refresh();
-        }
+    public HostProfile get() {
         List<ReplicaSlot> own = slots.get();
         Map<Long, HostFigures.Arrival> arrivals = new HashMap<>();
         Set<Long> restoring = new HashSet<>();
@@ -65,7 +63,7 @@ public record OwnProfile(
             }
         }
         Map<Long, GroupSize> sizes = sizes(own);
-        // The last collection may be older than the states.
+        // This figure is only displayed. The last garbage collection may be older than the states.
         long usedBytes = Math.max(
                 heap.liveBytes(),
                 sizes.values().stream().mapToLong(GroupSize::heapBytes).sum());
@@ -85,12 +83,12 @@ public record OwnProfile(
     }
 
     /**
-     * Improves the least exact size by a snapshot, since entries that only overwrite others count as state. Only one replica takes
-     * one, as that may need heap too.
+     * Takes snapshots of the replicas with long logs, because log entries that only overwrite others inflate a replica's
+     * estimated size. The snapshots run one after the other, longest log first, since each may need heap too.
      */
     public void refineSizes(long deadlineNanos) {
-        GroupEngine<?, ?, ?> chosen = null;
-        long mostBytes = MIN_LOG_BYTES;
+        record Candidate(GroupEngine<?, ?, ?> engine, long logBytes) {}
+        List<Candidate> candidates = new ArrayList<>();
         for (ReplicaSlot slot : slots.get()) {
             GroupRow row = slot.row();
             GroupEngine<?, ?, ?> engine = slot.running();
@@ -100,14 +98,20 @@ public record OwnProfile(
                     && votes(slot)
                     && !engine.settings().isOnDisk()) {
                 Footprint footprint = engine.replica().footprint();
-                if (footprint.logBytes() > Math.max(mostBytes, footprint.snapshotBytes() / 4)) {
-                    chosen = engine;
-                    mostBytes = footprint.logBytes();
+                if (footprint.logBytes() > Math.max(MIN_LOG_BYTES, footprint.snapshotBytes() / 4)) {
+                    candidates.add(new Candidate(engine, footprint.logBytes()));
                 }
             }
         }
-        if (chosen != null) {
-            chosen.snapshots().take(deadlineNanos, Replies.ignored());
+        candidates.sort(Comparator.comparingLong(candidate -> -candidate.logBytes()));
+        takeSnapshots(candidates.stream().map(Candidate::engine).iterator(), deadlineNanos);
+    }
+
+    private static void takeSnapshots(Iterator<? extends GroupEngine<?, ?, ?>> replicas, long deadlineNanos) {
+        if (replicas.hasNext()) {
+            replicas.next()
+                    .snapshots()
+                    .take(deadlineNanos, Replies.of(taken -> takeSnapshots(replicas, deadlineNanos), failure -> {}));
         }
     }
 
@@ -133,7 +137,10 @@ public record OwnProfile(
                 false);
     }
 
-    /** A state is taken to be as large as its snapshot and its log, as far as the heap holds that much. Many entries only overwrite others. */
+    /**
+     * Estimates each replica's state as the size of its snapshot plus its log. The heap's usage can only lower that estimate,
+     * so garbage never raises it above those sizes.
+     */
     private Map<Long, GroupSize> sizes(List<ReplicaSlot> own) {
         record Stored(long group, boolean onHeap, long snapshotBytes, long logBytes) {}
         List<Stored> all = new ArrayList<>();
@@ -168,10 +175,10 @@ public record OwnProfile(
         return part <= 0 ? 0 : Math.min(1, (double) part / whole);
     }
 
-    private String shortage(long freeDiskBytes) {
-        if (freeDiskBytes >= 0 && freeDiskBytes < Rooms.MIN_DISK_BYTES) {
-            return "less than " + Rooms.text(Rooms.MIN_DISK_BYTES) + " of its disk are free";
-        }
-        return heap.seemsFull() ? "more than " + Rooms.MAX_HEAP_PERCENT + " % of its heap are in use" : "";
+    /** Why this host can take no replica at all, or the empty string. The heap is no reason, since its usage includes garbage. */
+    private static String shortage(long freeDiskBytes) {
+        return freeDiskBytes >= 0 && freeDiskBytes < Rooms.MIN_DISK_BYTES
+                ? "less than " + Rooms.text(Rooms.MIN_DISK_BYTES) + " of its disk are free"
+                : "";
     }
 }

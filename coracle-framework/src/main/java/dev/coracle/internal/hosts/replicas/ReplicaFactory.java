@@ -287,10 +287,6 @@ public final class ReplicaFactory {
                 newRandom().nextLong());
     }
 
-    HeapGauge heap() {
-        return heap;
-    }
-
     /** The id of the hosts' cluster. */
     long clusterId() {
         return root.identity().clusterId();

@@ -25,14 +25,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /** Asks all hosts for their profiles. A round does not wait for a host that has just been silent. Confined to the root group's worker, except for {@link #answer}. */
 public final class HostSurvey {
     private final long ownId;
-    private final Function<Boolean, HostProfile> own;
+    private final Supplier<HostProfile> own;
 
     /** Takes a deadline. */
     private final LongConsumer refineSizes;
@@ -58,7 +57,7 @@ public final class HostSurvey {
 
     HostSurvey(
             long ownId,
-            Function<Boolean, HostProfile> own,
+            Supplier<HostProfile> own,
             LongConsumer refineSizes,
             MoveWatch watch,
             Supplier<Membership> membership,
@@ -80,26 +79,31 @@ public final class HostSurvey {
 
     /** Answers another host's survey. The request of release 4d560711 is empty. */
     public HostProfile answer(ByteReader request) throws MalformedException {
-        boolean exact = request.hasMore() && request.bool("exact");
+        // Release 9e2ff4b3 asks for a garbage collection with this flag.
+        var unused = request.hasMore() && request.bool("exact");
         zones.putAll(HostProfile.readZones(request));
         zones.keySet().retainAll(membership.get().table().members().keySet());
-        return ownProfile(exact, request.hasMore() && request.bool("refine"));
+        return ownProfile(request.hasMore() && request.bool("refine"));
     }
 
-    private HostProfile ownProfile(boolean exact, boolean refine) {
+    private HostProfile ownProfile(boolean refine) {
         if (refine) {
             refineSizes.accept(timing.nanoTime() + timing.electionNanos());
         }
-        return own.apply(exact).with(Map.copyOf(zones), watch.failures());
+        return own.get().with(Map.copyOf(zones), watch.failures());
     }
 
     /** Calls {@code next} on the worker. */
     void ask(Consumer<Survey> next) {
-        ask(Set.of(), next);
+        ask(false, next);
     }
 
-    /** @param exact the hosts that should collect their garbage first. If there are any, all hosts refine their sizes for later surveys */
-    void ask(Set<Long> exact, Consumer<Survey> next) {
+    /**
+     * Surveys the hosts, and calls {@code next} on the worker.
+     *
+     * @param refine whether the hosts should take snapshots, so that later surveys get more exact sizes
+     */
+    void ask(boolean refine, Consumer<Survey> next) {
         List<Long> members = List.copyOf(membership.get().table().members().keySet());
         silentNanos.keySet().retainAll(members);
         older.retainAll(members);
@@ -108,14 +112,14 @@ public final class HostSurvey {
         for (long id : members) {
             Long failedNanos = silentNanos.get(id);
             if (failedNanos == null || timing.nanoTime() - failedNanos > 2 * timeout.toNanos()) {
-                awaited.add(ask(id, exact.contains(id), !exact.isEmpty(), profiles));
+                awaited.add(ask(id, refine, profiles));
             } else if (probed.add(id)) {
-                var unused = ask(id, false, false, profiles).thenRun(() -> probed.remove(id));
+                var unused = ask(id, false, profiles).thenRun(() -> probed.remove(id));
             }
         }
         var unused = CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
                 .thenRun(() -> worker.execute(() -> {
-                    profiles.put(ownId, ownProfile(exact.contains(ownId), !exact.isEmpty()));
+                    profiles.put(ownId, ownProfile(refine));
                     Map<Long, String> known = new HashMap<>(zones);
                     profiles.values().forEach(profile -> profile.zones().forEach(known::putIfAbsent));
                     profiles.forEach((id, profile) -> known.put(id, profile.zone()));
@@ -126,12 +130,12 @@ public final class HostSurvey {
                 }));
     }
 
-    private CompletableFuture<Done> ask(long id, boolean exact, boolean refine, Map<Long, HostProfile> profiles) {
+    private CompletableFuture<Done> ask(long id, boolean refine, Map<Long, HostProfile> profiles) {
         if (id == ownId) {
             return CompletableFuture.completedFuture(Done.DONE);
         }
         String address = Objects.requireNonNullElse(contacts.addressOf(id), "");
-        byte[] request = HostProfile.writeZones(zones, new ByteWriter().bool(exact))
+        byte[] request = HostProfile.writeZones(zones, new ByteWriter().bool(false))
                 .bool(refine)
                 .toByteArray();
         return Calls.send(caller, 0, address, CallKind.HOST_PROFILE, request, timeout)

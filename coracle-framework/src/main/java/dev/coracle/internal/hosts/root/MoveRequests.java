@@ -14,7 +14,6 @@ import dev.coracle.internal.hosts.planner.Survey;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.node.Reply;
 import java.util.List;
-import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -74,7 +73,7 @@ public final class MoveRequests {
     void checkDrain(List<Long> drained, List<Long> voters, long deadlineNanos, Reply<Done> caller) {
         Reply<Done> reply = editor.bounded(deadlineNanos, caller);
         editor.schedule(
-                () -> plan(() -> editor.state().withHosts(voters), Set.of(), reply, (planner, answers) -> {
+                () -> plan(() -> editor.state().withHosts(voters), reply, (planner, answers) -> {
                     for (long id : drained) {
                         if (editor.state().paused() && answers.answers(id)) {
                             throw new IllegalArgumentException("moves are paused, so " + Ids.nameOf(id)
@@ -95,7 +94,7 @@ public final class MoveRequests {
         };
         Runnable begin = () -> editor.catchUp(
                 timing.nanoTime() + timing.requestNanos() / 4,
-                Replies.onDone(reply, current -> plan(editor::state, Set.of(), reply, decide)));
+                Replies.onDone(reply, current -> plan(editor::state, reply, decide)));
         if (editor.hold().isHeld()) {
             editor.hold().delay(timing.requestDeadlineNanos(), begin);
         } else {
@@ -103,16 +102,26 @@ public final class MoveRequests {
         }
     }
 
-    /** An exception of {@code decide} refuses the request. If garbage in some heaps may be the reason, their hosts are asked once more. */
+    /** Surveys the hosts and calls {@code decide}, which refuses the request by throwing an exception. */
+    private void plan(Supplier<CatalogueState> state, Reply<?> reply, BiConsumer<Planner, Survey> decide) {
+        long retryNanos = Math.min(2 * timing.electionNanos(), timing.requestNanos() / 4);
+        plan(state, false, timing.nanoTime() + retryNanos, reply, decide);
+    }
+
+    /** A long log can make a small state seem too large for a heap, so the plan is retried while the hosts take snapshots. */
     private void plan(
-            Supplier<CatalogueState> state, Set<Long> exact, Reply<?> reply, BiConsumer<Planner, Survey> decide) {
-        survey.ask(exact, answers -> {
+            Supplier<CatalogueState> state,
+            boolean refine,
+            long retryUntilNanos,
+            Reply<?> reply,
+            BiConsumer<Planner, Survey> decide) {
+        survey.ask(refine, answers -> {
             Planner planner = new Planner(state.get(), answers);
             try {
                 decide.accept(planner, answers);
             } catch (RuntimeException impossible) {
-                if (exact.isEmpty() && !planner.crowded().isEmpty()) {
-                    plan(state, planner.crowded(), reply, decide);
+                if (planner.lacksHeap() && timing.nanoTime() - retryUntilNanos < 0) {
+                    editor.schedule(() -> plan(state, true, retryUntilNanos, reply, decide), timing.tickNanos());
                 } else {
                     reply.failed(Replies.refused(String.valueOf(impossible.getMessage())));
                 }

@@ -59,8 +59,8 @@ public final class Mover {
     /** Whether this host has a zone, or a type with a number of replicas. */
     private final boolean isConfigured;
 
-    /** The hosts that the next round asks for the exact use of their heaps. */
-    private Set<Long> crowded = Set.of();
+    /** Whether the next round asks the hosts to refine the estimated sizes of their replicas. */
+    private boolean lacksHeap;
 
     /** When this host has learned of the pause, if there is one. */
     private long pausedNanos;
@@ -134,10 +134,10 @@ public final class Mover {
         } else if (started && root.leader() == root.id()) {
             busy = true;
             outdated = false;
-            survey.ask(crowded, this::plan);
+            survey.ask(lacksHeap, this::plan);
         } else {
             watch.renewPatience();
-            crowded = Set.of();
+            lacksHeap = false;
             warnings = List.of();
         }
     }
@@ -159,7 +159,7 @@ public final class Mover {
 
     private void begin(Overview overview) {
         warnings = warningsOf(overview);
-        crowded = overview.plan().crowded();
+        lacksHeap = overview.plan().lacksHeap();
         List<Rearrange.Step> steps = overview.plan().due();
         List<Dropped.Stop> orphans = orphans(overview.state());
         if (!orphans.isEmpty()) {
@@ -185,7 +185,6 @@ public final class Mover {
                                 obstacles.get(0),
                                 obstacles.size() - 1
                                         + " more obstacles keep groups from their hosts; `cluster placement` lists them"));
-        all.addAll(overview.zoneWarnings());
         if (overview.state().paused() && timing.nanoTime() - pausedNanos >= LONG_PAUSE_NANOS) {
             all.add("moves have been paused for over an hour; `cluster resume-moves` ends that");
         }

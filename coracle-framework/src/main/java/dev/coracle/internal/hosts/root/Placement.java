@@ -26,7 +26,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +58,7 @@ public final class Placement {
      * @param resources those of the root group
      * @param replicas the number of replicas of each of this host's types that has one, by the name of the type
      * @param usesZones whether this host has a zone, or one for leaders
-     * @param profile describes this host, with the exact use of its heap if its argument is true
+     * @param profile describes this host
      */
     public Placement(
             Catalogue catalogue,
@@ -67,7 +66,7 @@ public final class Placement {
             MemberResources resources,
             Map<String, Integer> replicas,
             boolean usesZones,
-            Function<Boolean, HostProfile> profile,
+            Supplier<HostProfile> profile,
             LongConsumer refineSizes,
             ReplicaSurvey replicaSurvey) {
         this.catalogue = catalogue;

@@ -43,7 +43,6 @@ final class TightHosts implements AutoCloseable {
     record Room(long heap, long disk) {}
 
     private static final Heap HEAP = new Heap(100 << 20, true, 0);
-    private static final long HEAP_LIMIT_BYTES = 80 << 20;
     private static final long DISK_RESERVE_BYTES = 192 << 20;
 
     /** What replicas may load between two looks at the heap. */
@@ -71,10 +70,8 @@ final class TightHosts implements AutoCloseable {
             builder.segmentBytes(8 << 10).heartbeatTicks(3);
             machines.put(host, new LinkedHashMap<>());
             processes.process(host).setHeap(HEAP);
-            processes
-                    .process(host)
-                    .setLiveHeap(
-                            () -> HEAP_LIMIT_BYTES + ((used(host) - roomOf(host).heap()) << 10));
+            // Replicas may take 80 % of a heap.
+            processes.process(host).setLiveHeap((roomOf(host).heap() << 10) / 4 * 5, () -> used(host) << 10);
         });
         for (Load load : loads) {
             HostedGroup<Long, Long> group = cluster.newGroup(load.name(), Codec.int64(), Codec.int64());

@@ -65,7 +65,12 @@ public final class SimProcess {
     private @Nullable RaftNode node;
     private HostObserver hostObserver = new HostObserver() {};
     private Heap heap = Heap.UNKNOWN;
-    private LongSupplier liveHeapBytes = () -> 0;
+    private long usableHeapBytes;
+    private @Nullable LongSupplier liveHeapBytes;
+
+    /** Whether the garbage has been collected since the heap's usage was last read. */
+    private boolean collected;
+
     private boolean ended;
     private long pausedUntilNanos;
 
@@ -146,9 +151,13 @@ public final class SimProcess {
         heap = stated;
     }
 
-    /** Sets what this process reports as the live objects in its heap. */
-    public void setLiveHeap(LongSupplier bytes) {
-        liveHeapBytes = bytes;
+    /**
+     * Sets the capacity of this process's heap and the size of its live objects. Garbage fills the rest of the heap, except right
+     * after a forced collection.
+     */
+    public void setLiveHeap(long usableBytes, LongSupplier liveBytes) {
+        usableHeapBytes = usableBytes;
+        liveHeapBytes = liveBytes;
     }
 
     public Host host() {
@@ -504,8 +513,20 @@ public final class SimProcess {
         }
 
         @Override
+        public long usableHeapBytes() {
+            return liveHeapBytes == null ? heap.maxBytes() : usableHeapBytes;
+        }
+
+        @Override
         public long liveHeapBytes() {
-            return liveHeapBytes.getAsLong();
+            boolean isExact = collected;
+            collected = false;
+            return liveHeapBytes != null && isExact ? liveHeapBytes.getAsLong() : usableHeapBytes;
+        }
+
+        @Override
+        public void collectGarbage() {
+            collected = true;
         }
 
         @Override

@@ -13,9 +13,12 @@ import dev.coracle.testkit.internal.run.TightHosts.Room;
 import dev.coracle.testkit.internal.world.Processes;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -73,6 +76,50 @@ class TightHostsTest {
     }
 
     @Test
+    void aLongLogDoesNotRefuseTheDrainOfASmallState() {
+        start(1, 1);
+        int tight = hosts.join(new Room(6, AMPLE));
+        var session =
+                ask(client -> client.client("orders", TightHosts.type("orders")).openSession());
+        for (int i = 0; i < 200; i++) {
+            hosts.await(session.propose(0L));
+        }
+        ask(client -> client.drain(id(0)));
+        awaitCopyOn(tight);
+    }
+
+    @Test
+    void heapsThatAreFullOfGarbageRefuseNothing() {
+        start(32, 1);
+        int target = hosts.join(new Room(64, AMPLE));
+        assertThat(status().details().rooms().values()).allMatch(room -> room.usedHeapBytes() == room.heapBytes());
+        assertThat(status().hosts()).allMatch(host -> host.problem().isEmpty());
+        ask(client -> client.drain(id(0)));
+        awaitCopyOn(target);
+    }
+
+    @Test
+    void anOrdinaryDrainCausesNoWarning() {
+        hosts = new TightHosts(
+                processes,
+                IntStream.range(0, 6).mapToObj(n -> new Load("group" + n, 8, 1)).toList(),
+                new SplittableRandom(1));
+        hosts.fill();
+        hosts.join(new Room(AMPLE, AMPLE));
+        hosts.until("no rest", () -> status().isSettled());
+        hosts.recover();
+        CompletableFuture<?> drain = hosts.call("drain", client -> client.drain(id(0)));
+        Set<String> warnings = new TreeSet<>();
+        while (!processes.runUntilDone(drain, Duration.ofMillis(2))) {
+            for (int host = 0; host < processes.hosts(); host++) {
+                warnings.addAll(hosts.cluster().host(host).memberStatus().join().warnings());
+            }
+        }
+        assertThat(drain).isCompleted();
+        assertThat(warnings).isEmpty();
+    }
+
+    @Test
     void aDrainThatCannotFitIsRefusedWithTheFigures() {
         start(256, 1);
         hosts.join(new Room(64, AMPLE));
@@ -80,7 +127,9 @@ class TightHostsTest {
         assertThat(status().details().sizes().get("orders").bytes()).isBetween(256L << 10, 257L << 10);
         assertThatThrownBy(() -> ask(client -> client.drain(id(0))))
                 .hasMessageContainingAll(
-                        "\"orders\" fits on no other host", "KiB in its heap: 79 MiB of 100 MiB", "KiB on its disk");
+                        "\"orders\" fits on no other host",
+                        "KiB in its heap: its replicas take 0 KiB of 80 KiB",
+                        "KiB on its disk");
         assertThat(hosts.steps().operator().voters()).hasSize(5);
     }
 
@@ -99,7 +148,7 @@ class TightHostsTest {
         start(32, 8);
         int tight = hosts.join(new Room(64, AMPLE));
         hosts.lose(2);
-        awaitObstacle("given up, since it took its host's heap of 100 MiB above 80 %");
+        awaitObstacle("given up, since it took its host's heap of 80 KiB above 80 %");
         assertThat(hosts.used(tight)).isZero();
         awaitCopyOn(hosts.join(new Room(AMPLE, AMPLE)));
     }
