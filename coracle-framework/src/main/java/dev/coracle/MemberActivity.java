@@ -19,6 +19,7 @@ import java.util.Map;
  * @param failedReads the number of failed reads through this member, excluding those whose query threw an exception
  * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}, or an empty string if it is ready
  * @param vitals health indicators that give early warning of problems
+ * @param servesWithoutLeader whether this is a host that hears no leader of the hosts, while one of its groups still serves
  */
 public record MemberActivity(
         long leaderCommit,
@@ -30,13 +31,40 @@ public record MemberActivity(
         Map<RaftException.Kind, Long> failedCommands,
         long failedReads,
         String unreadyReason,
-        Vitals vitals) {
+        Vitals vitals,
+        boolean servesWithoutLeader) {
     /** The activity of an idle, ready member, in which all counters are 0. */
     static final MemberActivity NONE = new MemberActivity(0, 0, 0, 0, 0, 0, Map.of(), 0);
 
     /** Creates an instance with an unmodifiable copy of the map. */
     public MemberActivity {
         failedCommands = Map.copyOf(failedCommands);
+    }
+
+    /** Creates the activity of a member that needs a leader to be ready. */
+    public MemberActivity(
+            long leaderCommit,
+            int pendingProposals,
+            long openRequestBytes,
+            int outstandingWrites,
+            long elections,
+            long leaderChanges,
+            Map<RaftException.Kind, Long> failedCommands,
+            long failedReads,
+            String unreadyReason,
+            Vitals vitals) {
+        this(
+                leaderCommit,
+                pendingProposals,
+                openRequestBytes,
+                outstandingWrites,
+                elections,
+                leaderChanges,
+                failedCommands,
+                failedReads,
+                unreadyReason,
+                vitals,
+                false);
     }
 
     /** Creates the activity of a member that is ready and reports no vitals. */

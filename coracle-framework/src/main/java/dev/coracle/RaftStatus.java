@@ -1,7 +1,6 @@
 package dev.coracle;
 
 import dev.coracle.internal.status.StatusJson;
-import dev.coracle.node.text.Phrase;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RoleName;
 import dev.coracle.raft.Status;
@@ -131,7 +130,7 @@ public record RaftStatus(
      * hosts has no leader, as long as one of the host's groups has a leader.
      */
     public boolean isReady() {
-        return (leader != 0 || warnings.stream().anyMatch(Phrase.GROUPS_SERVE_ALONE::begins))
+        return (leader != 0 || activity.servesWithoutLeader())
                 && activity.unreadyReason().isEmpty();
     }
 

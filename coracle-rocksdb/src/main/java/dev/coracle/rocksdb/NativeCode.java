@@ -8,7 +8,7 @@ import java.util.Objects;
 import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 
-/** RocksDB's native library, which has to be unpacked from its jar before the first use. */
+/** Loads RocksDB's native library, which must be unpacked from its jar before the first use. */
 final class NativeCode {
     private static final String DIRECTORY = "ROCKSDB_SHAREDLIB_DIR";
 
@@ -16,20 +16,34 @@ final class NativeCode {
 
     private NativeCode() {}
 
+    /**
+     * Loads the library unless it is loaded already.
+     *
+     * @throws StorageException if the library cannot be loaded, with a {@link LinkageError} as its cause
+     */
     static synchronized void load() throws StorageException {
+        if (loaded) {
+            return;
+        }
         try {
-            if (!loaded && System.getenv(DIRECTORY) == null) {
+            // RocksDB.loadLibrary() must not be the call that fails: each later call would then wait for ten seconds.
+            String directory = System.getenv(DIRECTORY);
+            if (directory == null) {
                 loadAndDelete();
+            } else {
+                NativeLibraryLoader.getInstance().loadLibrary(directory);
             }
             RocksDB.loadLibrary();
             loaded = true;
-        } catch (IOException | UnsatisfiedLinkError | RuntimeException e) {
+        } catch (IOException | LinkageError | RuntimeException e) {
             throw new StorageException(
-                    "the native code of RocksDB cannot be loaded: " + e
-                            + ". It is copied to java.io.tmpdir, or to where"
-                            + " the environment variable " + DIRECTORY + " says; that must be writable, and nothing"
-                            + " there forbidden to be executed",
-                    e);
+                    "the native library of RocksDB cannot be loaded: " + e
+                            + ". The data is intact. The library is unpacked"
+                            + " into java.io.tmpdir, or into " + DIRECTORY
+                            + " if that environment variable is set. That"
+                            + " directory must exist, be writable, and not be mounted with noexec. The system also needs"
+                            + " libstdc++ (on Alpine: `apk add libstdc++`)",
+                    new LinkageError("RocksDB is not available", e));
         }
     }
 

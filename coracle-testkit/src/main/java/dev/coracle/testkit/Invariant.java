@@ -319,5 +319,8 @@ public enum Invariant {
      * A host aborts an incoming replica move before its heap is full, if the replica turns out to be larger than
      * estimated.
      */
-    HEAPS_KEEP_ROOM
+    HEAPS_KEEP_ROOM,
+
+    /** A host is not ready while one of its replicas fails or hangs at startup and that group runs on other hosts. */
+    BAD_RELEASES_HALT
 }

@@ -161,7 +161,7 @@ final class GroupHosting implements Hosting {
             throws StartException, StorageException {
         HostFiles files =
                 new HostFiles(world.disk(), directory, storage, declared.checkShapes(world.disk(), directory));
-        HeapGauge heap = new HeapGauge(world.threads(), world.clock());
+        HeapGauge heap = new HeapGauge(world.threads());
         OwnProfile profile = new OwnProfile(
                 root.node().id(),
                 settings.zone,
@@ -213,6 +213,7 @@ final class GroupHosting implements Hosting {
                 placement,
                 replicas,
                 reports,
+                survey,
                 resources.timing,
                 settings.startTimeoutNanos());
         ClusterFile file = directory.member();

@@ -76,8 +76,14 @@ final class HostBugs {
                     "a host waits for a group without a leader for ever",
                     "MAINTENANCE_ENDS",
                     "internal/hosts/replicas/StartReadiness.java",
-                    "nowNanos - stall.sinceNanos >= patienceNanos",
-                    "nowNanos - stall.sinceNanos < -patienceNanos"),
+                    "return stalledNanos >= patienceNanos",
+                    "return stalledNanos < -patienceNanos"),
+            new Mutant(
+                    "a host is ready although its replica has failed to start",
+                    "BAD_RELEASES_HALT",
+                    "internal/hosts/replicas/StartReadiness.java",
+                    " && others.stream().allMatch(StartReadiness::hasStopped))",
+                    ")"),
             new Mutant(
                     "a group that has stopped everywhere counts as served",
                     "TROUBLE_IS_REPORTED",

@@ -12,13 +12,18 @@ import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.hosts.root.MissingCopies;
 import dev.coracle.internal.hosts.root.Placement;
+import dev.coracle.internal.hosts.root.ReplicaSurvey;
+import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.status.HostedGroups;
 import dev.coracle.internal.status.LocalStatus;
+import dev.coracle.internal.status.ReplicaReport;
 import dev.coracle.internal.status.Symptoms;
 import dev.coracle.node.Reply;
 import dev.coracle.node.text.Phrase;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -36,16 +41,22 @@ public final class HostHealth implements HostedGroups {
     private static final String SERVES_ALONE = Phrase.GROUPS_SERVE_ALONE.words()
             + ". No host can join, and no group can be created, deleted or moved, until a majority of the hosts runs";
 
+    private static final ReplicaSurvey.Answers NO_ANSWERS = new ReplicaSurvey.Answers(Map.of());
+
     private final long host;
     private final Supplier<CatalogueState> catalogue;
     private final MissingCopies copies;
     private final Placement placement;
     private final ReplicaSet replicas;
     private final GroupReports reports;
+    private final ReplicaSurvey survey;
     private final Timing timing;
     private final StartReadiness readiness;
     private volatile GroupSummary latest;
     private volatile long startNanos;
+
+    /** The other hosts' latest reports. Empty unless this host's start has needed them and is still in progress. */
+    private volatile ReplicaSurvey.Answers otherHosts = NO_ANSWERS;
 
     /** @param patienceNanos how long a start waits for a replica that makes no progress */
     public HostHealth(
@@ -55,6 +66,7 @@ public final class HostHealth implements HostedGroups {
             Placement placement,
             ReplicaSet replicas,
             GroupReports reports,
+            ReplicaSurvey survey,
             Timing timing,
             long patienceNanos) {
         this.host = host;
@@ -63,23 +75,53 @@ public final class HostHealth implements HostedGroups {
         this.placement = placement;
         this.replicas = replicas;
         this.reports = reports;
+        this.survey = survey;
         this.timing = timing;
-        readiness = new StartReadiness(host, patienceNanos);
+        readiness = new StartReadiness(host, patienceNanos, this::otherReplicas);
         latest = new GroupSummary(host, List.of(), 0);
     }
 
     /** Asks for the status until the host is first ready, so that its readiness does not depend on when others ask. */
     public void watchStart(LocalStatus root, World.Worker worker) {
         startNanos = timing.nanoTime();
-
         askUntilReady(root, worker);
     }
 
     private void askUntilReady(LocalStatus root, World.Worker worker) {
-        if (!readiness.isReady()) {
-            Runnable again = () -> worker.schedule(() -> askUntilReady(root, worker), timing.electionNanos());
-            root.status(timing.requestDeadlineNanos(), Replies.of(status -> again.run(), failure -> again.run()));
+        if (readiness.isReady()) {
+            otherHosts = NO_ANSWERS;
+            return;
         }
+        Runnable again = () -> worker.schedule(() -> askUntilReady(root, worker), timing.electionNanos());
+        Runnable ask = () ->
+                root.status(timing.requestDeadlineNanos(), Replies.of(status -> again.run(), failure -> again.run()));
+        if (readiness.needsSurvey()) {
+            List<Long> others = catalogue.get().groups().values().stream()
+                    .flatMap(this::otherHostsOf)
+                    .distinct()
+                    .toList();
+            var unused = survey.ask(others, GroupContacts.TIMEOUT).thenAccept(answers -> {
+                otherHosts = answers;
+                worker.execute(ask);
+            });
+        } else {
+            ask.run();
+        }
+    }
+
+    private Stream<Long> otherHostsOf(GroupRow row) {
+        return row.hosts().stream().filter(other -> other != host);
+    }
+
+    private List<Optional<GroupStatus>> otherReplicas(String group) {
+        GroupRow row = catalogue.get().group(group);
+        if (row == null) {
+            return List.of();
+        }
+        Map<Long, ReplicaReport> found = otherHosts.of(row);
+        return otherHostsOf(row)
+                .map(other -> Optional.ofNullable(found.get(other)).map(ReplicaReport::status))
+                .toList();
     }
 
     @Override
@@ -103,7 +145,8 @@ public final class HostHealth implements HostedGroups {
                                     placement.warnings())
                             .flatMap(List::stream)
                             .toList();
-                    reply.done(with(root, warnings, unreadyReason(root, servesAlone, missing, state, samples)));
+                    String reason = unreadyReason(root, servesAlone, missing, state, samples);
+                    reply.done(with(root, warnings, reason, servesAlone));
                 });
     }
 
@@ -144,7 +187,8 @@ public final class HostHealth implements HostedGroups {
             return state.hosts().contains(host) && !placement.declarers().othersLack(group.type());
         }
         ReplicaRow replica = row.replicaOn(host);
-        if (replica == null) {
+        ReplicaSlot slot = replicas.slot(group.name());
+        if (replica == null || slot == null || slot.isIdleByChoice()) {
             return false;
         }
         // Its group counts on a replica for as long as that votes, also during a move.
@@ -153,7 +197,7 @@ public final class HostHealth implements HostedGroups {
         return votes || (replica.leaving() ? !knowsVoters : row.target() != host);
     }
 
-    private static RaftStatus with(RaftStatus root, List<String> warnings, String unreadyReason) {
+    private static RaftStatus with(RaftStatus root, List<String> warnings, String unreadyReason, boolean servesAlone) {
         MemberActivity own = root.activity();
         MemberActivity activity = new MemberActivity(
                 own.leaderCommit(),
@@ -165,7 +209,8 @@ public final class HostHealth implements HostedGroups {
                 own.failedCommands(),
                 own.failedReads(),
                 unreadyReason,
-                own.vitals());
+                own.vitals(),
+                servesAlone);
         return new RaftStatus(
                 root.id(),
                 root.role(),

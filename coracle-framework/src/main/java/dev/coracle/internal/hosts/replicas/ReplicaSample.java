@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * One look at a replica.
  *
- * @param placed whether the catalogue wants the replica on this host
+ * @param placed whether the replica should follow a leader now, so that anything else deserves a warning
  * @param silent whether the replica runs, but has not told its status
  * @param progress changes whenever the replica stores, applies or restores something
  */
@@ -40,6 +40,9 @@ public record ReplicaSample(ReplicaReport report, boolean placed, boolean silent
 
     /** Why it is not {@linkplain #isCaughtUp caught up}. */
     String delay() {
+        if (hasStopped()) {
+            return Symptoms.ofReplica(status().problem().orElse(""));
+        }
         if (status().state() != GroupStatus.State.RUNNING) {
             return status().clusterId() == 0 ? "its group is being created" : "it is starting";
         }

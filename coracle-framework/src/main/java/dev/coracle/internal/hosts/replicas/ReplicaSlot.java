@@ -177,7 +177,6 @@ public final class ReplicaSlot {
         hasContradicted =
                 successor == null && status().contradictsLog() && !lastVoters().contains(old.memberId());
         state = new SlotState.Vacant();
-        factory.heap().onRelease();
         return true;
     }
 
@@ -239,7 +238,6 @@ public final class ReplicaSlot {
         if (state instanceof SlotState.Started last && last.started().equals(replica)) {
             state = new SlotState.GivenUp(last.placed(), reason);
         }
-        factory.heap().afterGivingUp(worker);
     }
 
     /** Completes with the replica that runs now, or else with the next that starts. */
@@ -379,6 +377,16 @@ public final class ReplicaSlot {
     /** Whether this host's application contradicts the group's log. Undoing the move that has shown it changes nothing about that. */
     boolean contradictsLog() {
         return status().contradictsLog() || hasContradicted;
+    }
+
+    /**
+     * Whether the replica does not run although nothing has failed: the application has closed it, or this host has never had the
+     * group's type, as during the rollout of a release that adds the type.
+     */
+    boolean isIdleByChoice() {
+        StartedReplica last = state.started();
+        StopReason reason = last == null ? null : last.lifecycle().stopReason();
+        return reason == null ? lacksType() && storedLog().lastIndex() == 0 : reason.kind() == StopReason.Kind.CLOSED;
     }
 
     public boolean lacksType() {

@@ -4,6 +4,8 @@ import dev.coracle.StopReason;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Explains one moment's state of a {@link ReplicaSlot} to callers and operators. */
@@ -58,10 +60,18 @@ public final class SlotStatus {
             return state.problem();
         }
         String text = ReplicaRow.namingHosts(reason.text());
-        // The text may advise to replace the member, which here would be a whole host.
-        return mayBeDamaged()
+        // The text may advise to replace the member, which here would be a whole host. A fresh copy cannot cure missing
+        // code.
+        return mayBeDamaged() && !lacksCode(reason.cause())
                 ? text + ". On a host, `cluster repair " + name + " --on " + host + "` replaces this replica alone"
                 : text;
+    }
+
+    private static boolean lacksCode(@Nullable Throwable failure) {
+        // The limit guards against a cycle of causes.
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .limit(10)
+                .anyMatch(LinkageError.class::isInstance);
     }
 
     /** Why there is no running replica, as a sentence that names the group. */

@@ -30,10 +30,10 @@ public record ReplicaSurvey(
         Timing timing) {
 
     /** The reports of the hosts that have answered, by their ids and then by the cluster ids of the groups. */
-    record Answers(Map<Long, Map<Long, ReplicaReport>> hosts) {
+    public record Answers(Map<Long, Map<Long, ReplicaReport>> hosts) {
 
         /** The reports of one group, by host. */
-        Map<Long, ReplicaReport> of(GroupRow row) {
+        public Map<Long, ReplicaReport> of(GroupRow row) {
             Map<Long, ReplicaReport> found = new TreeMap<>();
             hosts.forEach((id, reports) ->
                     Optional.ofNullable(reports.get(row.clusterId())).ifPresent(report -> found.put(id, report)));
@@ -42,7 +42,7 @@ public record ReplicaSurvey(
     }
 
     /** Completes within the timeout, and never fails. */
-    CompletableFuture<Answers> ask(List<Long> hosts, Duration timeout) {
+    public CompletableFuture<Answers> ask(List<Long> hosts, Duration timeout) {
         Map<Long, Map<Long, ReplicaReport>> answers = new ConcurrentHashMap<>();
         return CompletableFuture.allOf(hosts.stream()
                         .map(id -> ask(id, timeout).thenAccept(reports -> answers.put(id, byClusterId(reports))))

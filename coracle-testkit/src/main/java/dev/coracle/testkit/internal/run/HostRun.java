@@ -75,6 +75,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
     private final Nemesis nemesis;
     private final HostInspections inspections;
     private final Set<String> callsDuringFaults = new TreeSet<>();
+    private final BadReleaseTrial badRelease = new BadReleaseTrial();
     private final int firstGroups;
     private final boolean sendsHarmfulRequest;
 
@@ -188,12 +189,10 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         }
 
         Function<Host, GroupType<?, ?, ?>> types = host -> {
-            GroupType<?, ?, ?> type = Application.type(
-                            name,
-                            host,
-                            applications,
-                            isService,
-                            group -> Objects.requireNonNull(declared.get(group)).newMachine(host))
+            GroupType<?, ?, ?> type = Application.type(name, host, applications, isService, group -> {
+                        badRelease.beforeNewMachine(host, group);
+                        return Objects.requireNonNull(declared.get(group)).newMachine(host);
+                    })
                     .maxEntryBytes(WorkloadRun.MAX_COMMAND_BYTES);
             type = placement == null ? type : placement.withReplicas(type);
             return usesDefaults ? type : type.snapshotEntries(snapshotEntries).catchUpEntries(catchUpEntries);
@@ -270,6 +269,8 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         } else if (last.nextInt(3) == 0) {
             new RollingMaintenance(cluster, operator, shared.gateways().remote(), last).run();
             steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
+        } else if (last.nextInt(3) == 0) {
+            badRelease.run(cluster, steps, last);
         }
         Duration end = processes.time().plus(WorkloadRun.MAX_RUN_TIME);
         while (!canBeReadEverywhere()) {

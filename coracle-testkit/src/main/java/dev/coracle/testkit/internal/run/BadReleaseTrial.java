@@ -1,0 +1,70 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.RaftStatus;
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.cluster.HostCluster;
+import dev.coracle.testkit.internal.cluster.HostedGroup;
+import dev.coracle.testkit.internal.world.Host;
+import dev.coracle.testkit.internal.world.Processes;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restarts one host with a release in which a replica fails or hangs at its start, checks that the host never becomes ready
+ * ({@link Invariant#BAD_RELEASES_HALT}), and rolls the release back.
+ */
+final class BadReleaseTrial {
+    /** Longer than a host waits for a replica whose group is broken everywhere. */
+    private static final Duration LENGTH = Timing.REQUEST_TIMEOUT.multipliedBy(8);
+
+    private @Nullable Host brokenHost;
+    private String brokenGroup = "";
+
+    /** Called before a state machine is created. Throws if the host runs the bad release. */
+    void beforeNewMachine(Host host, String group) {
+        if (host.equals(brokenHost) && group.equals(brokenGroup)) {
+            throw new IllegalStateException("this release lacks a library");
+        }
+    }
+
+    /** Lets the cluster become healthy before and after the trial. */
+    void run(HostCluster cluster, RunSteps steps, SplittableRandom random) {
+        Processes processes = cluster.processes();
+        steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
+        List<Integer> voters = steps.operator().voters();
+        if (voters.size() < 3 || !voters.stream().allMatch(steps.operator()::hasIntactDisk)) {
+            return;
+        }
+        int host = voters.get(random.nextInt(voters.size()));
+        List<HostedGroup<?, ?>> groups = cluster.hostedGroups();
+        brokenGroup = groups.get(random.nextInt(groups.size())).name();
+        processes.note("host " + host + " gets a release that cannot start " + brokenGroup);
+        processes.crash(host);
+        if (random.nextBoolean()) {
+            brokenHost = processes.host(host);
+        } else {
+            processes.host(host).stallGroup(brokenGroup);
+        }
+        steps.operator().start(host);
+        Duration end = processes.time().plus(LENGTH);
+        while (processes.time().compareTo(end) < 0) {
+            processes.run(RunSteps.STEP);
+            CompletableFuture<RaftStatus> status = cluster.status(host);
+            RunSteps.require(
+                    Invariant.BAD_RELEASES_HALT,
+                    status == null
+                            || !processes.runUntilDone(status, Timing.RECOVERY_LIMIT)
+                            || status.isCompletedExceptionally()
+                            || !status.join().isReady(),
+                    "host " + host + " is ready without its replica of " + brokenGroup);
+        }
+        processes.ifUp(host, () -> processes.crash(host));
+        brokenHost = null;
+        processes.host(host).stallGroup(null);
+        steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
+    }
+}
