@@ -48,6 +48,20 @@ class LogLinesTest {
     }
 
     @Test
+    void replayedMembershipChangesAreLoggedAsTheirResult() throws Exception {
+        try (Cluster cluster = new Cluster(directory)) {
+            List<Member> listed = Cluster.listed(3);
+            cluster.startListed(listed).get(2).propose("one").join();
+            cluster.stop("c");
+            cluster.startListed(listed.get(2), listed).propose("two").join();
+        }
+        assertThat(List.copyOf(heard.list))
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .filteredOn(text -> text.startsWith("node 3: members: "))
+                .containsExactly("node 3: members: 1, 2, 3", "node 3: members: 1, 2, 3");
+    }
+
+    @Test
     void membersThatStartAndStopInGoodOrderAreNoTrouble() throws Exception {
         Cluster cluster = new Cluster(directory);
         try {

@@ -3,6 +3,7 @@ package dev.coracle.internal.member;
 import dev.coracle.World;
 import dev.coracle.internal.base.Ids;
 import dev.coracle.internal.base.MemberLog;
+import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.local.PendingJoiners;
@@ -15,7 +16,9 @@ import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RaftObserver;
 import dev.coracle.raft.RawNode;
 import dev.coracle.raft.RoleName;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Forwards a group's changes of role, leader and membership to the components that depend on them. */
 public final class GroupObserver implements RaftObserver {
@@ -33,6 +36,9 @@ public final class GroupObserver implements RaftObserver {
 
     /** The last applied configuration. Applier thread only. */
     private ConfState configuration = Membership.NONE.configuration();
+
+    /** The latest replayed membership, until it is logged. */
+    private final AtomicReference<@Nullable Membership> replayed = new AtomicReference<>();
 
     GroupObserver(
             NodeSlot node,
@@ -95,10 +101,30 @@ public final class GroupObserver implements RaftObserver {
     public void onMembership(Membership current) {
         if (!current.configuration().equals(configuration)) {
             configuration = current.configuration();
-            log.event("{}: members: {}", Ids.nameOf(node.id()), current.text());
+            logMembers(current);
         }
         joiners.membershipChanged(configuration);
         protocol.get().membershipChanged();
         listeners.changed();
+    }
+
+    /** A start replays old membership changes, which would read like new ones. Only their final result is logged. */
+    private void logMembers(Membership current) {
+        if (!node.wasRecovered(current.index())) {
+            replayed.set(null);
+            log.event("{}: members: {}", Ids.nameOf(node.id()), current.text());
+        } else if (log.group().isEmpty() && replayed.getAndSet(current) == null) {
+            node.readAt(
+                    node.recoveredCommit(),
+                    clock.nanoTime() + Long.MAX_VALUE / 2,
+                    Replies.of(index -> logReplayedMembers(), stopped -> {}));
+        }
+    }
+
+    private void logReplayedMembers() {
+        Membership last = replayed.getAndSet(null);
+        if (last != null) {
+            log.event("{}: members: {}", Ids.nameOf(node.id()), last.text());
+        }
     }
 }

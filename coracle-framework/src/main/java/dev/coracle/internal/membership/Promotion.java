@@ -26,6 +26,7 @@ import dev.coracle.raft.ConfState;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Promotes a joining member to voter. The member joins as a learner, which does not affect the quorum, and requests
@@ -33,6 +34,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * disk, so it survives restarts as well as leader changes.
  */
 public final class Promotion {
+    private static final int ORDINARY_FAILURES = 3;
+
     private final NodeSlot node;
     private final Replica<?, ?> replica;
     private final Route route;
@@ -50,6 +53,9 @@ public final class Promotion {
 
     /** The reason why the last promotion request failed. Written by the worker thread. */
     private volatile String reason = "it is catching up with the leader";
+
+    /** How many attempts have failed. */
+    private final AtomicInteger failures = new AtomicInteger();
 
     public Promotion(
             NodeSlot node,
@@ -85,6 +91,11 @@ public final class Promotion {
     /** Returns a warning that explains why the promotion is pending, or an empty list if none is pending. */
     public List<String> warnings() {
         return isWaiting() ? List.of(warning()) : List.of();
+    }
+
+    /** Whether more attempts have failed than a change of leader or a concurrent membership change explains. */
+    public boolean isOverdue() {
+        return failures.get() > ORDINARY_FAILURES;
     }
 
     private String warning() {
@@ -140,6 +151,7 @@ public final class Promotion {
             boolean changed =
                     !GroupContacts.withoutSilence(failure.text()).equals(GroupContacts.withoutSilence(reason));
             reason = failure.text();
+            failures.incrementAndGet();
             if (changed && isWaiting() && !node.hasStopped()) {
                 log.delay(warning());
             }

@@ -145,6 +145,13 @@ public final class LocalStatus {
         return usage.get();
     }
 
+    /** Whether the member has lost its leader so recently that an ordinary leadership transfer explains it. */
+    public boolean isBetweenLeaders(RaftStatus status) {
+        return status.leader() == RawNode.NONE
+                && status.activity().leaderChanges() > 0
+                && timing.nanoTime() - counters.leaderSinceNanos() < timing.electionNanos() / 2;
+    }
+
     /** The time since this member learned of the current leader. */
     private Duration leaderFor() {
         return node.leader() == RawNode.NONE

@@ -3,6 +3,7 @@ package dev.coracle.internal.hosts.members;
 import dev.coracle.World;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.membership.Promotion;
@@ -92,7 +93,9 @@ public final class HostedMembership implements MembershipProtocol {
 
     @Override
     public List<String> warnings() {
-        List<String> waiting = row.staying().contains(node.id()) ? promotion.warnings() : List.of();
+        // The target of a move is a learner for a while, which needs no warning.
+        boolean isExpected = row.target() == ReplicaRow.hostOf(node.id()) && !promotion.isOverdue();
+        List<String> waiting = row.staying().contains(node.id()) && !isExpected ? promotion.warnings() : List.of();
         return Stream.concat(waiting.stream(), changer.warnings().stream()).toList();
     }
 

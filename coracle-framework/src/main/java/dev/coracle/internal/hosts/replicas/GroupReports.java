@@ -101,7 +101,7 @@ public final class GroupReports {
                 effects.keys());
         return new ReplicaSample(
                 report(slot, status, status.voters(), hostsOf(vitals.silentPeers())),
-                slot.isPlaced(),
+                slot.isPlaced() && !engine.status().isBetweenLeaders(replica),
                 false,
                 replica.lastIndex() + replica.applied() + engine.replica().restoredBytes(),
                 engine.status().usage());

@@ -9,6 +9,9 @@ import org.slf4j.LoggerFactory;
  * TRACE, because the core logs several lines for each write.
  */
 public final class Slf4jRaftLogger implements RaftLogger {
+    /** Ends a warning that the core shares with etcd. Any slow start causes it, and it needs no action. */
+    private static final String PENDING_CHANGES = "there are still pending configuration changes to apply";
+
     private final Logger logger = LoggerFactory.getLogger("dev.coracle.raft");
     private final String prefix;
 
@@ -29,7 +32,7 @@ public final class Slf4jRaftLogger implements RaftLogger {
     @Override
     public void log(Level level, String line) {
         String text = prefix + line;
-        switch (level) {
+        switch (line.endsWith(PENDING_CHANGES) ? Level.INFO : level) {
             case DEBUG -> logger.trace(text);
             case INFO -> logger.debug(text);
             case WARN -> logger.warn(text);

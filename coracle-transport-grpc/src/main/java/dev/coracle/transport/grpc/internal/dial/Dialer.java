@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,7 +90,7 @@ public final class Dialer {
     private volatile Consumer<String> onForget = address -> {};
 
     private long cachedGeneration;
-    private boolean closed;
+    private volatile boolean closed;
 
     public Dialer(ChannelCredentials credentials, NetworkThreads threads, int maxFrameBytes, int maxConnections) {
         this.credentials = credentials;
@@ -207,7 +208,7 @@ public final class Dialer {
     public void connect(SocketAddress address, HostPort named, FrameConnection connection) {
         new Bootstrap()
                 .group(threads.eventLoops)
-                .channelFactory(SharedSocket::new)
+                .channelFactory(() -> ifOpen(SharedSocket::new))
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                 .handler(new ChannelInitializer<SharedSocket>() {
                     @Override
@@ -269,12 +270,23 @@ public final class Dialer {
     }
 
     private NioSocketChannel newGrpcSocket(HostPort named) {
-        NioSocketChannel socket = new NioSocketChannel();
+        NioSocketChannel socket = ifOpen(NioSocketChannel::new);
         if (tls != null) {
             socket.pipeline().addLast(TlsGuard.installer(tls.revocable, null));
         }
         HostCheck.maybeInstall(socket.pipeline(), credentials, named);
         return socket;
+    }
+
+    /**
+     * Creates a socket, or fails the connection attempt after {@link #close}. A slow name lookup can outlive the event loops,
+     * and Netty logs stack traces for a socket that it can no longer register.
+     */
+    private <S> S ifOpen(Supplier<S> socket) {
+        if (closed) {
+            throw new IllegalStateException("the connection was closed");
+        }
+        return socket.get();
     }
 
     /** Cancels all gRPC calls and waits for the channels to terminate. Later calls fail. */
