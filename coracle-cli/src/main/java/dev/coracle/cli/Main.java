@@ -17,20 +17,22 @@ import dev.coracle.store.StoreInspector;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.security.Security;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 
-/** The entry of the command line. */
+/** The entry point of the command line. */
 public final class Main {
-    /** The commands by name, those first that a newcomer needs. */
+    /** The commands by name, in the order of the help text: the most common ones first. */
     private static final Map<String, Supplier<Object>> COMMANDS = new LinkedHashMap<>();
 
     static {
-        // These start processes of this program, so they are told where this begins.
+        // The demo and the torture test start child processes, and so need the name of the main class.
         COMMANDS.put("demo", () -> new Demo(Main.class.getName()));
         COMMANDS.put("store", () -> new StoreCommand(Logging::setLevels));
         COMMANDS.put("locks", LocksCommand::new);
@@ -51,8 +53,8 @@ public final class Main {
     private Main() {}
 
     /**
-     * Runs one command and ends the process with its status: 0 for success, 1 for a command that failed, 2 for arguments
-     * that it does not take, and what the command's help says beyond that.
+     * Runs one command and exits with its status: 0 for success, 1 for a failure, and 2 for invalid arguments. A command's
+     * help may list further statuses.
      *
      * @param arguments the command's name, its options and operands
      */
@@ -69,7 +71,7 @@ public final class Main {
             System.exit(CommandLine.ExitCode.USAGE);
         }
         int status = run(writer(System.out), writer(System.err), arguments);
-        // Commands that leave threads behind are done as well once they have returned.
+        // Exit explicitly, because a command may leave threads running.
         Logging.stop();
         System.exit(status);
     }
@@ -82,15 +84,21 @@ public final class Main {
             COMMANDS.forEach((name, command) -> program.addSubcommand(name, command.get()));
             program.addSubcommand(new AutoComplete.GenerateCompletion());
         } else {
-            // To look at the options of all commands takes longer than most of them run.
+            // Loading the options of all commands would take longer than most commands run.
             program.addSubcommand(arguments[0], wanted.get());
         }
+        program.setOut(out)
+                .setErr(err)
+                .setExpandAtFiles(false)
+                .setParameterExceptionHandler(Main::onWrongArguments)
+                .setExecutionExceptionHandler(Main::onFailure);
         try {
-            return program.setOut(out)
-                    .setErr(err)
-                    .setParameterExceptionHandler(Main::onWrongArguments)
-                    .setExecutionExceptionHandler(Main::onFailure)
-                    .execute(arguments);
+            List<String> expanded = ArgumentFiles.expand(program.getCommandSpec(), arguments);
+            OptionsFromEnvironment.requireReadable(expanded, program.getCommandSpec());
+            return program.execute(expanded.toArray(String[]::new));
+        } catch (CommandLine.ParameterException unreadable) {
+            err.println("coracle: " + unreadable.getMessage());
+            return CommandLine.ExitCode.USAGE;
         } catch (NoClassDefFoundError e) {
             if (!String.valueOf(e.getMessage()).startsWith("org/rocksdb/")) {
                 throw e;
@@ -132,6 +140,9 @@ public final class Main {
     }
 
     private static PrintWriter writer(PrintStream stream) {
-        return new PrintWriter(stream, true, Charset.defaultCharset());
+        // Without a locale, Java 17 would print a question mark for each accent in a key.
+        Charset charset = Charset.defaultCharset();
+        return new PrintWriter(
+                stream, true, charset.equals(StandardCharsets.US_ASCII) ? StandardCharsets.UTF_8 : charset);
     }
 }

@@ -71,15 +71,30 @@ final class ClusterOperations {
         private boolean json;
 
         @Override
-        int run(ClusterClient client, PrintWriter out) {
+        int run(ClusterClient client, PrintWriter out) throws IOException {
             List<MemberReport> reports = RunningCluster.await(client.status());
             List<String> problems = MemberReport.problems(reports);
             if (json) {
                 out.println(toJson(reports, problems));
             } else {
                 print(reports, problems, out);
+                if (problems.isEmpty() && ClusterTable.areHosts(reports)) {
+                    printZoneAdvice(out);
+                }
             }
             return problems.isEmpty() ? 0 : 1;
+        }
+
+        /** A risky layout of zones is no fault, so it does not affect the exit status. */
+        private void printZoneAdvice(PrintWriter out) throws IOException {
+            try (HostClient hosts = cluster.openHosts()) {
+                RunningCluster.await(hosts.placement())
+                        .details()
+                        .warnings()
+                        .forEach(advice -> out.println("advice: " + GroupTable.visible(advice)));
+            } catch (CommandFailedException unknown) {
+                // Older hosts report no placement.
+            }
         }
     }
 

@@ -5,6 +5,7 @@ import dev.coracle.HostClient;
 import dev.coracle.node.text.Phrase;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -32,10 +33,21 @@ final class GroupOperations {
         @Mixin
         private RunningCluster cluster;
 
+        @Option(
+                names = "--timeout",
+                paramLabel = "DURATION",
+                converter = DurationConverter.class,
+                defaultValue = "5s",
+                description = "How long the hosts may take to respond (default: ${DEFAULT-VALUE}).")
+        private Duration timeout = Duration.ZERO;
+
         @Override
         public final Integer call() {
             return Work.run(spec, () -> {
-                try (HostClient hosts = cluster.openHosts()) {
+                if (timeout.isZero()) {
+                    throw new IllegalArgumentException("--timeout: 0 must be greater than 0");
+                }
+                try (HostClient hosts = cluster.openHosts(timeout)) {
                     return run(hosts, spec.commandLine().getOut());
                 } catch (CommandFailedException e) {
                     throw String.valueOf(e.getMessage())

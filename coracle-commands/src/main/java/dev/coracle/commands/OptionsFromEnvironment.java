@@ -21,6 +21,7 @@ import picocli.CommandLine.Model.ArgGroupSpec;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
 
 /**
  * Gives a command the options that its arguments lack from the environment: {@code --data-dir} is also {@code
@@ -49,7 +50,25 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
         sources.putAll(options.complete(name -> System.getenv(variable(name)), OptionsFromEnvironment::variable));
         sources.putAll(options.complete(more(command, options::value), this::placeOf));
         usedNames = options.usedNames();
+        requireReadable(arguments, command);
         return false;
+    }
+
+    /**
+     * Refuses arguments that Java could not decode, such as a key with an accent in a process without a UTF-8 locale.
+     *
+     * @throws ParameterException if an argument contains the replacement character U+FFFD
+     */
+    public static void requireReadable(List<String> arguments, CommandSpec command) {
+        for (String argument : arguments) {
+            if (argument.indexOf('\ufffd') >= 0) {
+                throw new ParameterException(
+                        command.commandLine(),
+                        '"' + GroupTable.visible(argument.replace('\ufffd', '?'))
+                                + "\" has characters that cannot be decoded. Pass it as UTF-8, and set a UTF-8 locale that"
+                                + " `locale -a` lists, such as LC_ALL=C.UTF-8");
+            }
+        }
     }
 
     /** The variable of an option. */

@@ -47,8 +47,12 @@ final class RunningCluster {
     }
 
     HostClient openHosts() throws IOException {
+        return openHosts(Duration.ofSeconds(5));
+    }
+
+    HostClient openHosts(Duration requestTimeout) throws IOException {
         try {
-            return client.hostBuilder(addresses).open();
+            return client.hostBuilder(addresses).requestTimeout(requestTimeout).open();
         } catch (IllegalArgumentException e) {
             throw namingTheOption(e);
         }

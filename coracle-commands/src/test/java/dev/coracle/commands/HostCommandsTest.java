@@ -14,6 +14,7 @@ import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Effects;
 import dev.coracle.effects.Topic;
 import dev.coracle.node.StorageException;
+import dev.coracle.testsupport.Await;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -81,6 +82,26 @@ class HostCommandsTest {
                 .segmentBytes(1 << 20)
                 .requestTimeout(Duration.ofSeconds(30))
                 .shards("carts", ORDERS, 2);
+    }
+
+    @Test
+    @Tag("slow")
+    void adviceAboutZonesDoesNotFailTheStatus(@TempDir Path root) throws Exception {
+        try (RaftHost first = builder(root.resolve("1")).zone("a").start();
+                RaftHost second = builder(root.resolve("2"))
+                        .zone("A")
+                        .join(first.raftAddress())
+                        .start()) {
+            String at = "--at=" + second.raftAddress();
+            Await.until(
+                    "a healthy status with advice",
+                    () -> run("cluster", "status", at) == 0 && output.contains("advice: "));
+            assertThat(output).contains("differ only in case");
+            assertThat(run("cluster", "placement", "--timeout=1m", at))
+                    .as(output)
+                    .isZero();
+            assertThat(run("cluster", "groups", "--timeout=0s", at)).isEqualTo(2);
+        }
     }
 
     @Test
