@@ -1,5 +1,6 @@
 package dev.coracle.internal.world;
 
+import javax.management.MBeanServer;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import dev.coracle.Heap;
 import java.lang.management.ManagementFactory;
@@ -85,13 +86,15 @@ final class RealHeap {
             HotSpotDiagnosticMXBean vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
             boolean concurrent = isOn(vm, "UseG1GC") && isOn(vm, "ExplicitGCInvokesConcurrent");
             if (concurrent || isOn(vm, "DisableExplicitGC")) {
-                // A class histogram begins with a full collection.
-                ManagementFactory.getPlatformMBeanServer()
-                        .invoke(
-                                new ObjectName("com.sun.management:type=DiagnosticCommand"),
-                                concurrent ? "gcClassHistogram" : "gcRun",
-                                null,
-                                null);
+                MBeanServer server = ManagementFactory.getPlatformMBeanServer();
+                ObjectName commands = new ObjectName("com.sun.management:type=DiagnosticCommand");
+                if (concurrent) {
+                    // A class histogram begins with a full collection.
+                    String[] signature = {String[].class.getName()};
+                    server.invoke(commands, "gcClassHistogram", new Object[] {new String[0]}, signature);
+                } else {
+                    server.invoke(commands, "gcRun", null, null);
+                }
                 return;
             }
         } catch (Exception | LinkageError | InternalError e) {

@@ -34,13 +34,13 @@ class RealHeapTest {
         }
     }
 
-    /** Keeps half of its heap live, leaves a further quarter as garbage in the old generation, and prints the percentage after a collection. */
+    /** Fills three quarters of its heap, drops every second object, and prints the percentage in use after a collection. */
     static final class Litterer {
         public static void main(String[] arguments) {
             byte[][] chunks = new byte[(int) (RealHeap.USABLE_BYTES / 100 * 75 / 2_016)][];
             Arrays.setAll(chunks, i -> new byte[2_000]);
             RealHeap.collectGarbage();
-            for (int i = 0; i < chunks.length; i += 3) {
+            for (int i = 0; i < chunks.length; i += 2) {
                 chunks[i] = null;
             }
             RealHeap.collectGarbage();
@@ -62,7 +62,7 @@ class RealHeapTest {
                 "-XX:+UseZGC"
             })
     void aForcedCollectionLeavesNoGarbage(String options) throws Exception {
-        assertThat(run(Litterer.class, "-Xmx128m " + options)).isBetween(45, 65);
+        assertThat(run(Litterer.class, "-Xmx128m " + options)).isBetween(35, 55);
     }
 
     @Test
