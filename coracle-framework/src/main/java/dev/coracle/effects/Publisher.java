@@ -39,7 +39,7 @@ public interface Publisher<T> {
         void store(List<Event<T>> events) throws Exception;
     }
 
-    /** Adapts a synchronous function, typically a lambda that returns nothing, to the {@code Publisher} interface. */
+    /** Adapts a synchronous function, typically a lambda that returns nothing, to an asynchronous publisher. */
     static <T> Publisher<T> blocking(Blocking<T> publisher) {
         Objects.requireNonNull(publisher, "publisher");
         return events -> {
