@@ -229,7 +229,8 @@ public final class RaftHost implements AutoCloseable {
     /**
      * Replaces this host's stopped replica of a group with a fresh copy that has a new member ID. If the group's type
      * sets {@link GroupType#replicas}, the copy may be placed on a less loaded host. The other replicas must form a
-     * majority, because this replica might otherwise hold the only copy of a command.
+     * majority, because this replica might otherwise hold the only copy of a command. A running replica can be
+     * repaired only if it withholds its effects because they differ from those in the log.
      *
      * @return a future that completes when the group has removed the old replica, or fails with a {@link RaftException}
      */

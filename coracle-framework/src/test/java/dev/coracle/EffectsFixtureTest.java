@@ -91,7 +91,7 @@ class EffectsFixtureTest {
         try (Hosts hosts = new Hosts(directory);
                 InputStream backup = EffectsFixtureTest.class.getResourceAsStream("/effects-3/backup")) {
             StoppedHost.restore(hosts.directory(1), StoppedHost.Source.host(backup));
-            // A higher version stops at any difference.
+            // A higher version would never accept a difference, and so would send no message.
             RaftHost host = hosts.start(
                     1,
                     hosts.alone(1).clusterName("fixture").applicationVersion(1).type(Scripted.TYPE));

@@ -28,6 +28,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -38,21 +39,25 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** An application that emits one more event, under the same version, meets a log of the previous one. */
 class ChangedApplicationTest {
     private static final Topic<Long> PAID = Topic.of("paid", Codec.int64());
     private static final Path DATA = Path.of("/data");
     private static final String ADVICE = "start the previous application";
+    private static final long TIMER_COMMAND = -1;
     private static final int PREVIOUS = 1;
     private static final int CHANGED = 2;
     private static final int DAMAGED = -1;
+
+    /** Has the effects of {@link #PREVIOUS}, but makes its calls for timers in another order. */
+    private static final int REORDERED = -2;
 
     private final ScriptedMachines machines = new ScriptedMachines(4);
     private final ByteArrayOutputStream backup = new ByteArrayOutputStream();
     private final List<Long> published = new ArrayList<>();
     private boolean onDisk;
+    private int applicationVersion;
 
     private static class Payer implements ActiveStateMachine<Long, Long> {
         final int events;
@@ -63,7 +68,16 @@ class ChangedApplicationTest {
 
         @Override
         public Long apply(Long cents, Effects<Long> effects) {
-            IntStream.range(0, cents == 0 ? 0 : events).forEach(event -> effects.emit(PAID, cents));
+            if (cents == TIMER_COMMAND) {
+                List<Integer> days = events == REORDERED ? List.of(2, 1) : List.of(1, 2);
+                days.forEach(day -> effects.cancel("old " + day));
+                days.forEach(day -> effects.cancel("timer " + day));
+                days.forEach(
+                        day -> effects.schedule("timer " + day, effects.now().plus(Duration.ofDays(day)), 0L));
+                return cents;
+            }
+            int count = events == REORDERED ? PREVIOUS : events;
+            IntStream.range(0, cents == 0 ? 0 : count).forEach(event -> effects.emit(PAID, cents));
             return cents;
         }
 
@@ -140,6 +154,7 @@ class ChangedApplicationTest {
                                 .raftAddress(machines.address(machine))
                                 .dataDirectory(DATA)
                                 .segmentBytes(1 << 18)
+                                .applicationVersion(applicationVersion)
                                 .publisher(
                                         PAID,
                                         Publisher.blocking(
@@ -197,7 +212,7 @@ class ChangedApplicationTest {
 
     @ParameterizedTest
     @CsvSource({"true, false", "true, true", "false, false"})
-    void aChangedMemberStops(boolean restores, boolean isOnDisk) {
+    void aChangedMemberIsRefused(boolean restores, boolean isOnDisk) {
         onDisk = isOnDisk;
         machines.await(member(PREVIOUS).propose(5L));
         StoppedMember stopped = machines.boot(0, world -> StoppedMember.open(DATA, null, world));
@@ -216,7 +231,7 @@ class ChangedApplicationTest {
 
     @ParameterizedTest
     @CsvSource({"restore, buyer, false", "restore, buyer, true", "live, buyer, false", "live, copy, true"})
-    void aChangedReplicaStops(String way, String group, boolean isOnDisk) {
+    void aChangedReplicaIsRefused(String way, String group, boolean isOnDisk) {
         onDisk = isOnDisk;
         host(0, PREVIOUS);
         pay("buyer");
@@ -241,16 +256,38 @@ class ChangedApplicationTest {
         assertThat(previous.status(group).orElseThrow().warnings().toString()).doesNotContain("other effects");
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {0, 2})
-    void theEntriesOfAChangedLeaderDoNotStopThePreviousApplication(int changed) {
+    @Test
+    void anotherOrderOfTimerCallsIsNoChange() {
         found();
-        founder(changed, CHANGED);
-        payAt(changed);
-        backUpHosts(3);
-        restoreHost();
+        for (int commands = 0; commands < 2; commands++) {
+            machines.ask(client ->
+                    client.client("buyer", type(PREVIOUS, World.real())).propose(TIMER_COMMAND));
+        }
+        IntStream.range(0, 3).forEach(machines::kill);
 
-        assertOnlyWarns(host(0, PREVIOUS));
+        IntStream.range(0, 3)
+                .mapToObj(machine -> founder(machine, REORDERED))
+                .toList()
+                .forEach(this::assertAgrees);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, true", "1, false"})
+    void aChangedMajorityKeepsVotingAndHandsLeadershipBack(int version, boolean isReady) {
+        RaftHost unchanged = found().get(0);
+        applicationVersion = version;
+        List<RaftHost> changed = List.of(founder(1, CHANGED), founder(2, CHANGED));
+
+        payAt(0);
+        payAt(1);
+
+        changed.forEach(host -> assertWithholds(host, isReady));
+        assertThat(unchanged.status("buyer").orElseThrow().leader()).isEqualTo(1);
+        assertThat(published).hasSize(4);
+        assertThatThrownBy(() -> machines.ask(client -> client.snapshot("buyer", 2)));
+        applicationVersion = 0;
+        List.of(1, 2).forEach(machine -> assertAgrees(founder(machine, PREVIOUS)));
+        assertThat(published).hasSize(6);
     }
 
     @Test
@@ -263,7 +300,7 @@ class ChangedApplicationTest {
                 host(0, PREVIOUS).status("buyer").flatMap(GroupStatus::problem).orElseThrow();
         machines.run(0, world -> world.disk().delete(Path.of(problem.replaceAll(".* delete (\\S+).*", "$1"))));
 
-        assertOnlyWarns(host(0, PREVIOUS));
+        assertAccepted(host(0, PREVIOUS));
     }
 
     /** The file was written when backups began to flag the agreed digests. It has one payment. Never write it again. */
@@ -274,13 +311,13 @@ class ChangedApplicationTest {
         }
         restoreHost();
 
-        assertStops(host(0, CHANGED));
+        assertRefused(host(0, CHANGED));
         assertAgrees(host(0, PREVIOUS));
     }
 
     @ParameterizedTest
     @CsvSource({"behind, false", "behind, true", "volume, false", "repair, true", "move, false"})
-    void aChangedReplicaStopsAtEntriesThatAreNewToIt(String way, boolean isOnDisk) {
+    void aChangedReplicaWithholdsAtEntriesThatAreNewToIt(String way, boolean isOnDisk) {
         onDisk = isOnDisk;
         found();
         if (way.equals("behind")) {
@@ -299,15 +336,15 @@ class ChangedApplicationTest {
 
         RaftHost changed = start.apply(CHANGED);
         if (way.equals("repair")) {
-            machines.ask(client -> client.repair("buyer", 3).exceptionally(stopped -> null));
+            machines.ask(client -> client.repair("buyer", 3));
         } else if (way.equals("move")) {
             machines.ask(client -> client.move("buyer", 3, changed.id()));
         }
         pay("buyer");
 
-        assertStops(changed);
+        assertWithholds(changed, false);
         assertAgrees(start.apply(PREVIOUS));
-        assertThat(published).hasSize(3);
+        assertThat(published).hasSize(4);
     }
 
     @Test
@@ -326,18 +363,36 @@ class ChangedApplicationTest {
     }
 
     @Test
+    void aSnapshotAndRepairsEndTheWithholdingAfterAChangedLeader() {
+        List<RaftHost> unchanged = found().subList(1, 3);
+        founder(0, CHANGED);
+        payAt(0);
+        machines.ask(client -> client.snapshot("buyer", 1));
+        founder(0, PREVIOUS);
+        unchanged.forEach(host -> assertWithholds(host, true));
+
+        for (RaftHost host : unchanged) {
+            machines.ask(client -> client.repair("buyer", host.id()));
+            pay("buyer");
+            assertAgrees(host);
+        }
+    }
+
+    @Test
     void aChangedJoinerOfASingleMemberGetsNoVote() {
         var first = member(PREVIOUS);
         machines.await(first.propose(5L));
 
-        assertThatThrownBy(() -> member(1, CHANGED)).hasMessageContaining(ADVICE);
+        var joiner = member(1, CHANGED);
+        machines.await(first.propose(5L));
 
-        assertThat(machines.await(first.propose(5L))).isEqualTo(5);
+        assertThat(joiner.status().activity().unreadyReason()).contains("its effects differ");
+        assertThat(first.members()).extracting(Member::role).containsExactly(Member.Role.LEADER, Member.Role.LEARNER);
         assertThat(machines.await(member(1, PREVIOUS).propose(5L))).isEqualTo(5);
     }
 
     @Test
-    void anOnlyVoterStopsAtADigestThatItsFileHasLost() {
+    void anOnlyVoterWithholdsAtADigestThatItsFileHasLost() {
         var first = member(PREVIOUS);
         machines.await(first.propose(0L));
         ByteBuffer synced = ByteBuffer.allocate(64);
@@ -346,8 +401,11 @@ class ChangedApplicationTest {
         machines.kill(0);
         useAgreementFile(file -> file.write(synced.flip(), 0));
 
-        assertThatThrownBy(() -> machines.await(member(CHANGED).propose(5L))).hasMessageContaining(ADVICE);
-        assertThat(machines.await(member(PREVIOUS).propose(5L))).isEqualTo(5);
+        var changed = member(CHANGED);
+        machines.await(changed.propose(0L));
+
+        assertThat(changed.status().warnings().toString()).contains("withholds its effects", ADVICE);
+        assertThat(member(PREVIOUS).status().warnings().toString()).doesNotContain("other effects");
     }
 
     private void useAgreementFile(ThrowingConsumer<DiskFile> step) {
@@ -373,21 +431,27 @@ class ChangedApplicationTest {
         assertThat(machines.await(changed.memberStatus()).isReady()).isFalse();
         assertThat(published).hasSize(3);
         founder(1, PREVIOUS);
-        assertStops(changed);
+        assertWithholds(changed, false);
         assertAgrees(founder(2, PREVIOUS));
     }
 
     @Test
-    void aChangedLeaderStopsNoMemberThatRanBeforeIt() {
-        RaftHost unchanged = found().get(2);
+    void aChangedLeaderLeavesTheOthersReadyAndItsRollbackIsAccepted() {
+        List<RaftHost> unchanged = found().subList(1, 3);
+        applicationVersion = 1;
         founder(0, CHANGED);
 
         payAt(0);
 
-        assertOnlyWarns(unchanged);
+        unchanged.forEach(host -> assertWithholds(host, true));
+        applicationVersion = 0;
+        assertAccepted(founder(0, PREVIOUS));
+        unchanged.forEach(this::assertAccepted);
+        published.clear();
+        pay("buyer");
+        assertThat(published).hasSize(1);
     }
 
-    /** It cannot tell this from being the changed one, beside others that were merely restarted. */
     @Test
     void aMemberThatRanBeforeAChangedMajorityRunsOnButCarriesNothingOut() {
         RaftHost unchanged = found().get(2);
@@ -410,11 +474,11 @@ class ChangedApplicationTest {
         machines.kill(2);
         payAt(0);
 
-        assertOnlyWarns(founder(2, PREVIOUS));
+        assertWithholds(founder(2, PREVIOUS), true);
     }
 
     @Test
-    void aChangedSurvivorOfARecoveryStops() {
+    void aChangedSurvivorOfARecoveryIsRefused() {
         onDisk = true;
         found();
         payAt(0);
@@ -423,14 +487,14 @@ class ChangedApplicationTest {
 
         machines.ask(client -> client.recover("buyer"));
 
-        assertStops(changed);
+        assertRefused(changed);
         List.of(1, 2).forEach(machine -> founder(machine, PREVIOUS));
         assertAgrees(founder(0, PREVIOUS));
         machines.ask(client -> client.effects("buyer").releasePublishers());
         assertThat(published).hasSize(2);
     }
 
-    private void assertStops(RaftHost host) {
+    private void assertRefused(RaftHost host) {
         GroupStatus status = host.status("buyer").orElseThrow();
         assertThat(status.problem().orElse("")).as("%s", status).contains(ADVICE);
         assertThat(machines.await(host.memberStatus()).activity().unreadyReason())
@@ -449,7 +513,15 @@ class ChangedApplicationTest {
         return status.warnings().toString();
     }
 
-    private void assertOnlyWarns(RaftHost host) {
-        assertThat(payAndGetWarnings(host)).contains("other effects");
+    private void assertAccepted(RaftHost host) {
+        assertThat(payAndGetWarnings(host)).contains("has accepted the difference");
+    }
+
+    private void assertWithholds(RaftHost host, boolean isReady) {
+        pay("buyer");
+        GroupStatus status = host.status("buyer").orElseThrow();
+        assertThat(status.state()).as("%s", status).isEqualTo(GroupStatus.State.RUNNING);
+        assertThat(status.warnings().toString()).contains("withholds its effects", ADVICE);
+        assertThat(status.unreadyReason().isEmpty()).as("%s", status).isEqualTo(isReady);
     }
 }

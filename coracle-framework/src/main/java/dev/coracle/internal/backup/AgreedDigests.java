@@ -46,7 +46,7 @@ public final class AgreedDigests {
             return entry;
         }
         long after = range.last() == 0 && hasSeenOther ? digest.after() : range.after();
-        range = new AgreementStore.Range(after, Math.max(range.last(), digest.last()), 0, 0);
+        range = new AgreementStore.Range(after, Math.max(range.last(), digest.last()));
         return withContext(entry, place == 0 ? null : Arrays.copyOf(context, place));
     }
 

@@ -15,25 +15,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code effects-agreed}, which stores the range of the log in which a member's effects have matched the
- * recorded digests. The range is followed by a CRC-32C over the range and the owner, so a file left by an earlier owner
- * of the directory fails the checksum.
+ * The file {@code effects-agreed} of a member or a replica. It holds the range, 12 bytes that only level 8 uses, and a CRC-32C of those bytes
+ * and the owner, so that the file of an earlier owner counts as empty.
  *
- * <p>A running member syncs the file only when creating it. If a power failure loses later updates, the other voters
- * can supply them, and a sole voter only needs to know that the file was not deleted.
+ * <p>A running member syncs the file only when it creates it. If a power failure loses the end of the range, a changed application withholds
+ * its effects instead of being refused at the start.
  *
- * @param owner a number that differs between any two members that use the same directory; a recovery keeps it, just as
- *     it keeps the log
+ * @param owner differs between any two members that use one directory. A recovery keeps the owner, as it keeps the log
  */
 public record AgreementFile(Disk disk, Path directory, long owner) implements AgreementStore {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
     private static final String NAME = "effects-agreed";
-    private static final int BYTES = 3 * Long.BYTES + 2 * Integer.BYTES;
+    private static final int BYTES = 32;
+    private static final int CHECKSUM_OFFSET = BYTES - Integer.BYTES;
 
-    /**
-     * Returns the file of a hosted replica. No owner is needed, because a replica's directory is never reused for
-     * another log.
-     */
+    /** Returns the file of a hosted replica. It needs no owner, since no other log ever uses that directory. */
     public static AgreementFile ofReplica(Disk disk, Path directory) {
         return new AgreementFile(disk, directory, 0);
     }
@@ -48,11 +44,8 @@ public record AgreementFile(Disk disk, Path directory, long owner) implements Ag
         try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.READ)) {
             ByteBuffer bytes = ByteBuffer.allocate(BYTES);
             file.read(bytes, 0);
-            if (bytes.flip().remaining() < BYTES) {
-                return Range.EMPTY;
-            }
-            Range range = new Range(bytes.getLong(), bytes.getLong(), bytes.getInt(), bytes.getLong());
-            return bytes.rewind().equals(encode(range)) ? range : Range.EMPTY;
+            boolean isValid = bytes.flip().remaining() == BYTES && bytes.getInt(CHECKSUM_OFFSET) == checksum(bytes);
+            return isValid ? new Range(bytes.getLong(), bytes.getLong()) : Range.EMPTY;
         } catch (IOException missing) {
             return Range.EMPTY;
         }
@@ -110,14 +103,14 @@ public record AgreementFile(Disk disk, Path directory, long owner) implements Ag
     }
 
     private ByteBuffer encode(Range range) {
-        ByteBuffer bytes = ByteBuffer.allocate(BYTES)
-                .putLong(range.after())
-                .putLong(range.last())
-                .putInt(range.version())
-                .putLong(range.spoiled());
+        ByteBuffer bytes = ByteBuffer.allocate(BYTES).putLong(range.after()).putLong(range.last());
+        return bytes.putInt(CHECKSUM_OFFSET, checksum(bytes)).clear();
+    }
+
+    private int checksum(ByteBuffer bytes) {
         CRC32C checksum = new CRC32C();
-        checksum.update(bytes.array(), 0, bytes.position());
+        checksum.update(bytes.slice(0, CHECKSUM_OFFSET));
         checksum.update(ByteWriter.bytesOf(owner));
-        return bytes.putInt((int) checksum.getValue()).flip();
+        return (int) checksum.getValue();
     }
 }

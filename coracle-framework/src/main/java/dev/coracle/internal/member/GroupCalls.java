@@ -150,7 +150,7 @@ public final class GroupCalls {
 
     private void confirmApplied(Responder responder) {
         if (changes.delaysPromotion()) {
-            responder.unknown(Ids.nameOf(node.id()) + ": " + ChangeCheck.IN_DOUBT);
+            responder.unknown(Ids.nameOf(node.id()) + ": " + ChangeCheck.UNREADY);
         } else {
             responder.answer(new byte[0]);
         }

@@ -42,9 +42,6 @@ public interface GroupContext {
     /** Returns the source of random numbers, which only one thread uses at a time. */
     RandomGenerator random();
 
-    /** Returns the time at which the member or its host was started, on the monotonic clock. */
-    long processStartNanos();
-
     GroupStorage storage();
 
     GroupContacts contacts();

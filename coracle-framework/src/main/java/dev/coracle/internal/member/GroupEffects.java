@@ -112,10 +112,8 @@ public final class GroupEffects implements AutoCloseable {
                 context.caller(),
                 proposals,
                 resources.timer,
-                context.processStartNanos(),
-                resources.lifecycle::fail,
                 this::wake);
-        rules.detector().onDoubt(changes::begin);
+        rules.detector().onMismatch(changes::begin);
         work = new EffectLoop(
                 beginPolicy,
                 addresses,
@@ -123,8 +121,7 @@ public final class GroupEffects implements AutoCloseable {
                 new TimerFiring(state, closure, limits, pacer, proposals, worker),
                 version,
                 changes,
-                new DigestLogger(
-                        state, settings.deciding() != null, rules.detector()::loggedVersion, proposals, worker),
+                new DigestLogger(state, settings.deciding() != null, settings.applicationVersion, proposals, worker),
                 new KeyExpiry(state, proposals, worker),
                 proposals,
                 worker);
@@ -227,6 +224,11 @@ public final class GroupEffects implements AutoCloseable {
     /** Called when another group has been deleted, which may be a recipient. */
     public void onDeletion() {
         work.wake();
+    }
+
+    /** Returns whether this member withholds its effects because they differ from those in the log. */
+    public boolean areWithheld() {
+        return changes.withholdsEffects();
     }
 
     public EffectsStatus status() {

@@ -309,7 +309,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                         .toList(),
                 context::hostedGroups,
                 () -> context.protocol().lacksVote(),
-                () -> effects.changes.isInDoubt() ? ChangeCheck.IN_DOUBT : "",
+                () -> effects.changes.isUnready() ? ChangeCheck.UNREADY : "",
                 resources.threads.heap(),
                 replica::sessionBytes,
                 resources.timing,

@@ -418,7 +418,6 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         private final DialectRules dialect;
         private final GroupStorage storage;
         private final VersionRaise raise;
-        private final long startNanos = timing.nanoTime();
 
         RootContext(GroupIdentity identity, DialectRules dialect, GroupStorage storage, VersionRaise raise) {
             this.identity = identity;
@@ -445,11 +444,6 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         @Override
         public RandomGenerator random() {
             return world.random();
-        }
-
-        @Override
-        public long processStartNanos() {
-            return startNanos;
         }
 
         @Override

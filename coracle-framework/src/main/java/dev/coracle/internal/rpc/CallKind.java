@@ -158,7 +158,7 @@ public enum CallKind {
 
     /**
      * Waits like {@link #AWAIT_APPLIED}, and then returns the point from which the receiver's effects have matched
-     * those recorded in the log. See {@code ChangeVote}.
+     * those recorded in the log. See {@code ChangeCheck}.
      */
     AGREEMENT(86, Role.MEMBER, Purpose.OPERATION),
 

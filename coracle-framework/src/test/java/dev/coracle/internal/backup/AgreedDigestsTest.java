@@ -20,18 +20,17 @@ class AgreedDigestsTest {
             AgreedDigests restored = new AgreedDigests();
             for (long end = 10; end <= 30; end += 10) {
                 Entry entry = digest(end, context);
-                assertThat(restored.take(AgreedDigests.flag(entry, new AgreementStore.Range(after, last, 0, 0))))
+                assertThat(restored.take(AgreedDigests.flag(entry, new AgreementStore.Range(after, last))))
                         .isEqualTo(entry);
             }
-            assertThat(restored.range()).isEqualTo(new AgreementStore.Range(restoredAfter, restoredLast, 0, 0));
+            assertThat(restored.range()).isEqualTo(new AgreementStore.Range(restoredAfter, restoredLast));
         }
     }
 
     @Test
     void theFlagFollowsTheTime() {
         Entry entry = digest(10, HexFormat.of().parseHex("0000019b00000001"));
-        assertThat(AgreedDigests.flag(entry, new AgreementStore.Range(0, 10, 0, 0))
-                        .context())
+        assertThat(AgreedDigests.flag(entry, new AgreementStore.Range(0, 10)).context())
                 .asHexString()
                 .isEqualTo("0000019B0000000141");
     }

@@ -124,7 +124,6 @@ class RequiredVersionFormatTest {
         Files.write(
                 directory.resolve("effects-agreed"),
                 HexFormat.of().parseHex("0000000000000003000000000000000900000002000000000000000b4820bd22"));
-        assertThat(new AgreementFile(new FileDisk(), directory, 7).read())
-                .isEqualTo(new AgreementStore.Range(3, 9, 2, 11));
+        assertThat(new AgreementFile(new FileDisk(), directory, 7).read()).isEqualTo(new AgreementStore.Range(3, 9));
     }
 }

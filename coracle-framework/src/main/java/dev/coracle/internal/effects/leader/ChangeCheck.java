@@ -2,7 +2,11 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.state.ChangeDetector;
+import dev.coracle.internal.effects.state.ChangeDetector.Mismatch;
 import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.rpc.CallKind;
@@ -12,25 +16,49 @@ import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Ends a member's {@link ChangeDetector.Doubt} by asking the voters, once in each election timeout. A member whose effects agree with the log
- * asks nobody. Decides on the applier thread.
+ * Polls the voters once per election timeout while this member has a {@link Mismatch}. A leader hands leadership to a voter that matches the
+ * log. If no voter matches, the member accepts the mismatch, since the group could otherwise never carry out effects again. Decides on the
+ * applier thread; the accessors are thread-safe.
  */
 public final class ChangeCheck {
-    /** Why a member in doubt is not ready. */
-    public static final String IN_DOUBT =
-            "its effects differ from those in the log, and no majority of the voters has told yet whose application"
-                    + " has changed; start those that are down, or give it the application that the others have";
+    /** Why a member with a mismatch is not ready. */
+    public static final String UNREADY =
+            "its effects differ from those in the log; give it the application that the other members have, or replace it";
 
-    /** A leader in doubt offers its leadership in every so many rounds, since each offer interrupts the group's commands. */
-    private static final int ROUNDS_PER_OFFER = 4;
+    /** Leadership is offered only once in this many polls, because each offer interrupts the group's commands. */
+    private static final int POLLS_PER_OFFER = 4;
 
-    private record Round(ChangeDetector.Doubt doubt, Membership members, ChangeVote vote) {}
+    /**
+     * The response to {@link CallKind#AGREEMENT}.
+     *
+     * @param agreesAfter the voter's effects match all digests after this entry
+     * @param withholds whether the voter has a mismatch
+     */
+    record Answer(long agreesAfter, boolean withholds) {
+        /** Only members of level 8 read the application version and the uptime. An uptime of 0 keeps them from stopping if they ran before the digest. */
+        byte[] encode(int applicationVersion) {
+            return new ByteWriter()
+                    .int64(agreesAfter)
+                    .bool(withholds)
+                    .int32(applicationVersion)
+                    .int64(0)
+                    .toByteArray();
+        }
+
+        static Answer decode(byte[] response) throws MalformedException {
+            ByteReader in = new ByteReader(response);
+            return new Answer(in.int64("agreesAfter"), in.bool("withholds"));
+        }
+    }
+
+    /** @param participants the voters, and this member even if it is a learner */
+    private record Poll(Mismatch mismatch, long membershipIndex, Set<Long> participants, Set<Long> differing) {}
 
     private final ChangeDetector detector;
     private final Supplier<Membership> membership;
@@ -38,12 +66,12 @@ public final class ChangeCheck {
     private final Caller caller;
     private final Proposals proposals;
     private final RequestTimer timer;
-    private final long processStartNanos;
-    private final Consumer<Throwable> stop;
     private final Runnable onAccepted;
 
-    /** The rounds since the last offer. */
-    private int rounds;
+    /** Whether most voters differ too. The leader is then the likely culprit, and must not take the others out of service. */
+    private volatile boolean majorityDiffers;
+
+    private int pollsSinceOffer;
 
     public ChangeCheck(
             ChangeDetector detector,
@@ -52,8 +80,6 @@ public final class ChangeCheck {
             Caller caller,
             Proposals proposals,
             RequestTimer timer,
-            long processStartNanos,
-            Consumer<Throwable> stop,
             Runnable onAccepted) {
         this.detector = detector;
         this.membership = membership;
@@ -61,25 +87,28 @@ public final class ChangeCheck {
         this.caller = caller;
         this.proposals = proposals;
         this.timer = timer;
-        this.processStartNanos = processStartNanos;
-        this.stop = stop;
         this.onAccepted = onAccepted;
     }
 
-    /** The reply to {@link CallKind#AGREEMENT}. */
+    /** Returns the response to {@link CallKind#AGREEMENT}. */
     public byte[] answer() {
-        return new ChangeVote.Answer(detector.agreesAfter(), isInDoubt(), detector.ownVersion(), uptimeNanos())
-                .encode();
+        Mismatch mismatch = detector.mismatch();
+        long agreesAfter =
+                mismatch == null ? detector.agreed().after() : mismatch.latest().last();
+        return new Answer(agreesAfter, mismatch != null).encode(detector.ownVersion());
     }
 
-    /** Thread-safe. */
-    public boolean isInDoubt() {
-        return detector.doubt() != null;
+    public boolean withholdsEffects() {
+        return detector.mismatch() != null;
     }
 
-    /** Whether this member must not get a vote, since its group would then depend on one that may stop. Thread-safe. */
+    public boolean isUnready() {
+        return withholdsEffects() && !majorityDiffers;
+    }
+
+    /** Returns whether this member is a learner that must not replace a voter that matches the log. */
     public boolean delaysPromotion() {
-        return isInDoubt()
+        return isUnready()
                 && membership
                         .get()
                         .configuration()
@@ -87,101 +116,90 @@ public final class ChangeCheck {
                         .contains(proposals.node().id());
     }
 
-    /** Called when a doubt begins. */
+    /** Called when a mismatch begins. */
     public void begin() {
-        askLater(Objects.requireNonNull(detector.doubt()), 0);
+        majorityDiffers = false;
+        pollsSinceOffer = POLLS_PER_OFFER;
+        pollLater(Objects.requireNonNull(detector.mismatch()), 0);
     }
 
-    /** Catches up first, since the voters of an old entry may be no majority any more. */
-    private void askLater(ChangeDetector.Doubt doubt, long delayNanos) {
+    /** Catches up first, so that the poll covers the current voters and the latest digest. */
+    private void pollLater(Mismatch mismatch, long delayNanos) {
         Timing timing = proposals.timing();
-        if (isOpen(doubt)) {
+        if (isOpen(mismatch)) {
             Reply<Long> next = Replies.of(
                     index -> {
-                        if (isOpen(doubt)) {
-                            ask(Objects.requireNonNull(detector.doubt()));
-                            askLater(doubt, timing.electionNanos());
+                        if (isOpen(mismatch)) {
+                            poll(Objects.requireNonNull(detector.mismatch()));
+                            pollLater(mismatch, timing.electionNanos());
                         }
                     },
-                    failure -> askLater(doubt, timing.tickNanos()));
+                    failure -> pollLater(mismatch, timing.tickNanos()));
             timer.schedule(() -> proposals.catchUp(timing.requestDeadlineNanos(), next), delayNanos);
         }
     }
 
-    private boolean isOpen(ChangeDetector.Doubt doubt) {
-        ChangeDetector.Doubt current = detector.doubt();
+    private boolean isOpen(Mismatch mismatch) {
+        Mismatch current = detector.mismatch();
         return current != null
-                && current.first().equals(doubt.first())
+                && current.firstIndex() == mismatch.firstIndex()
                 && !proposals.node().hasStopped();
     }
 
-    private void ask(ChangeDetector.Doubt doubt) {
-        rounds++;
+    private void poll(Mismatch mismatch) {
+        pollsSinceOffer++;
+        long self = proposals.node().id();
         Membership members = membership.get();
-        ChangeVote vote =
-                new ChangeVote(proposals.node().id(), detector.ownVersion(), members.configuration(), doubt.latest());
-        if (!vote.missing().isEmpty()) {
-            vote.missing().forEach(voter -> askVoter(new Round(doubt, members, vote), voter));
-            return;
-        }
-        // The only voter has logged all digests since it became that, even if a power failure has made it forget them.
-        Throwable mismatch = members.index() <= doubt.latest().last() ? detector.checkOwn(doubt.latest()) : null;
-        if (mismatch == null) {
-            accept();
-        } else {
-            stop.accept(mismatch);
-        }
+        Set<Long> participants = new TreeSet<>(members.configuration().voters());
+        participants.addAll(members.configuration().votersOutgoing());
+        participants.add(self);
+        Poll poll = new Poll(mismatch, members.index(), participants, new TreeSet<>());
+        onDiffering(poll, self);
+        participants.stream().filter(id -> id != self).forEach(voter -> ask(poll, voter));
     }
 
-    private void askVoter(Round round, long voter) {
+    private void ask(Poll poll, long voter) {
         Timing timing = proposals.timing();
         String address = Objects.requireNonNullElse(contacts.addressOf(voter), "");
         Duration timeout = GroupContacts.TIMEOUT.plusNanos(timing.electionNanos());
-        byte[] request = Calls.awaitAppliedRequest(voter, round.doubt.latestIndex(), timeout.toNanos());
-        // The next round makes up for any failure.
+        byte[] request = Calls.awaitAppliedRequest(voter, poll.mismatch.latestIndex(), timeout.toNanos());
+        // The next poll makes up for any failure.
         CompletableFuture<?> unused = Calls.send(caller, 0, address, CallKind.AGREEMENT, request, timeout)
-                .thenApply(Calls.decoding(address, ChangeVote.Answer::decode))
+                .thenApply(Calls.decoding(address, Answer::decode))
                 .thenAccept(answer -> proposals
                         .node()
                         .readAt(
                                 0,
                                 timing.requestDeadlineNanos(),
-                                Replies.of(index -> onAnswer(round, voter, answer), failure -> {})));
+                                Replies.of(index -> onAnswer(poll, voter, answer), failure -> {})));
     }
 
-    private void onAnswer(Round round, long voter, ChangeVote.Answer answer) {
-        if (!isOpen(round.doubt) || membership.get().index() != round.members.index()) {
+    private void onAnswer(Poll poll, long voter, Answer answer) {
+        if (!isOpen(poll.mismatch) || membership.get().index() != poll.membershipIndex) {
             return;
         }
-        // An application changes only at a start. A process that is older than the digest and than the voter may be
-        // the unchanged one.
-        long digestAgeMillis = proposals.clock().estimateMillis() - round.doubt.firstMillis();
-        boolean isOlderThanDigest = TimeUnit.NANOSECONDS.toMillis(uptimeNanos()) > digestAgeMillis;
-        boolean agrees = round.vote.add(voter, answer, isOlderThanDigest ? uptimeNanos() : 0);
-        if (round.vote.isOutvoted()) {
-            stop.accept(detector.onOutvoted(
-                    round.vote.agreedAfter(), round.doubt.latest().last()));
-        } else if (round.vote.isAccepted()) {
-            accept();
-        } else if (agrees
-                && rounds >= ROUNDS_PER_OFFER
+        if (answer.withholds || answer.agreesAfter > poll.mismatch.latest().after()) {
+            onDiffering(poll, voter);
+        } else if (pollsSinceOffer >= POLLS_PER_OFFER
                 && proposals.node().leader() == proposals.node().id()) {
-            rounds = 0;
+            pollsSinceOffer = 0;
+            Timing timing = proposals.timing();
             Objects.requireNonNull(proposals.node().get())
-                    .transferLeadership(
-                            voter,
-                            proposals.timing().nanoTime()
-                                    + 2 * proposals.timing().electionNanos(),
-                            Replies.ignored());
+                    .transferLeadership(voter, timing.nanoTime() + 2 * timing.electionNanos(), Replies.ignored());
         }
     }
 
-    private void accept() {
-        detector.accept();
-        onAccepted.run();
-    }
-
-    private long uptimeNanos() {
-        return proposals.timing().nanoTime() - processStartNanos;
+    private void onDiffering(Poll poll, long member) {
+        poll.differing.add(member);
+        if (!detector.mayAccept(poll.mismatch.latest(), poll.participants.size() == 1)) {
+            return;
+        }
+        if (poll.differing.size() > poll.participants.size() / 2) {
+            majorityDiffers = true;
+        }
+        if (poll.differing.equals(poll.participants) && poll.mismatch.equals(detector.mismatch())) {
+            detector.accept();
+            onAccepted.run();
+        }
     }
 }

@@ -3,7 +3,6 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.internal.effects.state.EffectEntry;
 import dev.coracle.internal.effects.state.EffectState;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Logs the digests of the effects, one entry at a time. Confined to the leader's worker. */
@@ -19,7 +18,7 @@ public final class DigestLogger {
 
     private final EffectState state;
     private final boolean logsOutcomes;
-    private final IntSupplier applicationVersion;
+    private final int applicationVersion;
     private final Proposals proposals;
     private final EffectThread worker;
     private boolean proposing;
@@ -27,11 +26,7 @@ public final class DigestLogger {
     private boolean collected;
 
     public DigestLogger(
-            EffectState state,
-            boolean logsOutcomes,
-            IntSupplier applicationVersion,
-            Proposals proposals,
-            EffectThread worker) {
+            EffectState state, boolean logsOutcomes, int applicationVersion, Proposals proposals, EffectThread worker) {
         this.state = state;
         this.logsOutcomes = logsOutcomes;
         this.applicationVersion = applicationVersion;
@@ -41,7 +36,7 @@ public final class DigestLogger {
 
     /** @param again asks for another call */
     void advance(Runnable again) {
-        EffectEntry.Digest next = proposing ? null : state.nextDigest(applicationVersion.getAsInt());
+        EffectEntry.Digest next = proposing ? null : state.nextDigest(applicationVersion);
         if (next == null) {
             return;
         }
@@ -70,7 +65,7 @@ public final class DigestLogger {
     }
 
     private void restIfBusy(Runnable then) {
-        EffectEntry.Digest next = logsOutcomes ? state.nextDigest(applicationVersion.getAsInt()) : null;
+        EffectEntry.Digest next = logsOutcomes ? state.nextDigest(applicationVersion) : null;
         if (next != null && next.digest() != 0) {
             worker.schedule(then, REST_NANOS);
         } else {

@@ -91,7 +91,7 @@ public final class EffectLoop {
                     failure -> endActivation(proposals.timing().electionNanos())));
         }
         version.advance(again);
-        if (changes.isInDoubt()) {
+        if (changes.withholdsEffects()) {
             return;
         }
         digests.advance(again);

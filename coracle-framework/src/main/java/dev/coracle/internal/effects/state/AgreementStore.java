@@ -1,19 +1,17 @@
 package dev.coracle.internal.effects.state;
 
-/** Keeps across restarts for which entries a member's effects have agreed with the log. It may forget that. Applier thread only. */
+/** Remembers across restarts for which entries a member's effects matched the log. It may lose recent updates. Applier thread only. */
 public interface AgreementStore {
-    /** Keeps nothing. */
+    /** A store that keeps nothing. */
     AgreementStore NONE = new AgreementStore() {};
 
     /**
-     * The entries after {@code after}, up to {@code last}.
+     * The entries after {@code after}, up to and including {@code last}.
      *
-     * @param after the last entry of the latest digest that has differed; 0 if none has
-     * @param version the highest version of the application in which this member has agreed with a leader of that version
-     * @param spoiled the last entry of the digest at which a changed application has stopped after its snapshot had begun; otherwise 0
+     * @param after the last entry of the latest digest whose mismatch the member accepted; 0 if there is none
      */
-    record Range(long after, long last, int version, long spoiled) {
-        public static final Range EMPTY = new Range(0, 0, 0, 0);
+    record Range(long after, long last) {
+        public static final Range EMPTY = new Range(0, 0);
 
         public boolean covers(EffectEntry.Digest entry) {
             return after <= entry.after() && entry.last() <= last;
@@ -26,7 +24,7 @@ public interface AgreementStore {
 
     default void write(Range agreed) {}
 
-    /** What an operator deletes to make the member forget. */
+    /** Returns what an operator must delete to clear this store. */
     default String location() {
         return "its data";
     }

@@ -1,6 +1,5 @@
 package dev.coracle.internal.effects.state;
 
-import dev.coracle.EntryInfo;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.state.EffectHandler;
 import java.util.List;
@@ -10,30 +9,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whose application has changed when a member's effects differ from those that the log records. A changed member stops. Any other
- * only warns, so that a changed leader cannot stop it. A member that cannot tell by itself is in {@link Doubt} until the voters have answered.
- * Applier thread only, but for the accessors.
+ * Reacts when this member's effects differ from a digest in the log. If the member matched that digest before its restart, the start is
+ * refused. Otherwise the member keeps running with a {@link Mismatch}. Applier thread only, except for the accessors.
  */
 public final class ChangeDetector {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
-    private static final String GUIDE = "See \"Change a rule\" in docs/guide/upgrades.md of Coracle's documentation";
-    private static final String IF_PREVIOUS = "If this is the previous application, ";
-    private static final String REPLACE = "replace this member, or on a host run `cluster repair`. ";
+    private static final String GUIDE =
+            "See \"If a rule has changed by mistake\" in docs/guide/upgrades.md of Coracle's documentation";
 
     /**
-     * Differences whose cause is open. Meanwhile nothing of them is stored, so that the previous application can still start.
+     * An unresolved difference from the log. While it lasts, the member withholds its effects, takes no snapshot and stores no agreement, so
+     * a restart with the right application resolves it.
      *
-     * @param firstMillis the time of the entry {@code first}
-     * @param isPinned whether a snapshot may have the effects of {@code first}
-     * @param latestIndex the index of the entry {@code latest}
+     * @param firstIndex the index of the first digest entry that differed
+     * @param latest the latest digest that differed
+     * @param latestIndex the index of that digest's entry
      */
-    public record Doubt(
-            EffectEntry.Digest first,
-            long firstMillis,
-            boolean isPinned,
-            EffectEntry.Digest latest,
-            long latestIndex) {}
+    public record Mismatch(long firstIndex, EffectEntry.Digest latest, long latestIndex) {}
 
+    private final EffectState state;
     private final int ownVersion;
     private final String group;
     private final AgreementStore store;
@@ -41,34 +35,23 @@ public final class ChangeDetector {
     /** Null until the group records its effects. */
     private volatile AgreementStore.@Nullable Range agreed;
 
-    private volatile List<String> warnings = List.of();
-
-    /** The last entry with a command in this run's latest snapshot. */
-    private long pinnedIndex;
-
-    /** Invariant: while there is one, no snapshot is taken, and {@link #agreed} stays as it is. */
-    private volatile @Nullable Doubt doubt;
-
-    private Runnable onDoubt = () -> {};
-
-    /** Whether a doubt of this run has ended without a stop. Further differences may just follow from that one. */
-    private boolean hasAccepted;
-
-    /** Whether the store had a range at the start. An operator deletes it to accept a difference. */
+    /** Whether the store had a range at the start. An operator deletes the range to accept a difference. */
     private boolean hadRange;
 
-    /** The last entry of the latest digest that has differed in this run. */
-    private long differingIndex;
+    private volatile @Nullable Mismatch mismatch;
+    private volatile List<String> warnings = List.of();
+    private Runnable onMismatch = () -> {};
 
-    ChangeDetector(int ownVersion, String group, AgreementStore store) {
+    ChangeDetector(EffectState state, int ownVersion, String group, AgreementStore store) {
+        this.state = state;
         this.ownVersion = ownVersion;
         this.group = group;
         this.store = store;
     }
 
-    /** Sets who is told that a doubt begins. Called before the applier runs. */
-    public void onDoubt(Runnable listener) {
-        onDoubt = listener;
+    /** Sets the listener for the beginning of a mismatch. Called before the applier runs. */
+    public void onMismatch(Runnable listener) {
+        onMismatch = listener;
     }
 
     /** Called when the group begins to record its effects. */
@@ -79,149 +62,105 @@ public final class ChangeDetector {
         }
     }
 
-    /** Called for a snapshot of a group that records its effects. It replaces those that were in doubt. */
+    /** Called after a snapshot with digests has replaced the state, and with it any effects that differed. */
     void onRestore() {
         start();
-        doubt = null;
+        mismatch = null;
+        warnings = List.of();
     }
 
-    /** False in a doubt, and in the replay of effects that were checked before. A snapshot could keep what a changed application made of them. */
+    /** Returns false during a mismatch, and until all digests that matched before the restart are checked again. */
     boolean mayPin(long recordedIndex) {
-        return doubt == null && recordedIndex >= agreed().last();
+        return mismatch == null && recordedIndex >= agreed().last();
     }
 
-    void onPin(long lastIndex) {
-        pinnedIndex = lastIndex;
-    }
-
-    /**
-     * The version for this leader's digests. After a rollback it stays the higher one, since the members that still have that would otherwise
-     * take themselves for the changed ones.
-     */
-    public int loggedVersion() {
-        AgreementStore.Range range = agreed;
-        return range == null ? ownVersion : Math.max(ownVersion, range.version());
-    }
-
-    void onDigest(EffectEntry.Digest entry, EntryInfo info, boolean agrees) {
+    void onDigest(EffectEntry.Digest digest, long index, boolean agrees) {
         if (!agrees) {
-            onDifference(entry, info);
-        }
-        if (doubt == null) {
-            advanceTo(entry, agrees);
-        }
-    }
-
-    private void advanceTo(EffectEntry.Digest entry, boolean agrees) {
-        AgreementStore.Range before = Objects.requireNonNull(agreed);
-        if (entry.last() > before.last()) {
-            int version = agrees ? Math.min(ownVersion, entry.applicationVersion()) : 0;
-            AgreementStore.Range range = new AgreementStore.Range(
-                    agrees ? before.after() : entry.last(), entry.last(), Math.max(version, before.version()), 0);
-            store.write(range);
-            agreed = range;
+            onDifference(digest, index);
+        } else if (mismatch == null && digest.last() > agreed().last()) {
+            setAgreed(agreed().after(), digest.last());
         }
     }
 
-    private void onDifference(EffectEntry.Digest entry, EntryInfo info) {
-        stopIfChanged(entry);
-        differingIndex = entry.last();
-        Doubt open = doubt;
+    private void onDifference(EffectEntry.Digest digest, long index) {
+        // After a rollback, the agreement is that of the newer application.
+        if (agreed().covers(digest) && ownVersion >= digest.applicationVersion()) {
+            throw new EffectHandler.MismatchException(describe(digest)
+                    + "It would repeat, lose or undo events, messages or timers. If a rule has changed, start the previous application"
+                    + " again, and let the new rule depend on EntryInfo.requiredApplicationVersion(). If this application is the right one, "
+                    + adviceToAccept() + GUIDE);
+        }
+        Mismatch open = mismatch;
         if (open != null) {
-            doubt = new Doubt(open.first, open.firstMillis, open.isPinned, entry, info.index());
-        } else if (!hasAccepted && entry.last() > agreed().after()) {
-            doubt = new Doubt(entry, EffectRules.millisOf(info), pinnedIndex > entry.after(), entry, info.index());
-            onDoubt.run();
+            mismatch = new Mismatch(open.firstIndex, digest, index);
+        } else if (digest.last() > agreed().after() || ownVersion > digest.applicationVersion()) {
+            mismatch = new Mismatch(index, digest, index);
+            warn(describe(digest)
+                    + "This member still votes, but withholds its effects and takes no snapshot. If it was upgraded,"
+                    + " start the previous application again. If it is the only voter and this application is the right one, "
+                    + adviceToAccept());
+            onMismatch.run();
+        } else if (warnings.isEmpty()) {
+            warnOfAcceptance(digest);
         }
-        if (warnings.isEmpty()) {
-            warnings = List.of(describe(entry)
-                    + "A rule was changed, or depends on more than the log, so the members' states may differ. Give all members the"
-                    + " same application, and compare them with `cluster verify`. " + GUIDE);
-            LOG.error("{}{}", group.isEmpty() ? "" : "\"" + group + "\": ", warnings.get(0));
-        }
-    }
-
-    private void stopIfChanged(EffectEntry.Digest entry) {
-        AgreementStore.Range before = agreed();
-        boolean isNewer = ownVersion > entry.applicationVersion();
-        if (!isNewer && before.spoiled() == entry.last()) {
-            throw new EffectHandler.MismatchException(describe(entry)
-                    + "A changed application has written this member's snapshot before it stopped. The other members have the right state: "
-                    + REPLACE + "If no other member is left, " + adviceToAccept() + GUIDE);
-        }
-        if (isNewer || (ownVersion == entry.applicationVersion() && before.covers(entry))) {
-            if (pinnedIndex > entry.after()) {
-                store.write(new AgreementStore.Range(before.after(), before.last(), before.version(), entry.last()));
-            }
-            throw changed(entry, isNewer ? "" : IF_PREVIOUS + adviceToAccept());
-        }
-    }
-
-    /** Ends the doubt. The member goes on, and warns. */
-    public void accept() {
-        advanceTo(Objects.requireNonNull(doubt).latest, false);
-        hasAccepted = true;
-        doubt = null;
     }
 
     /**
-     * Stores what the voters have agreed with, so that a restart or a recovery needs none of them. Returns the reason to stop.
-     *
-     * @param after the voters have agreed with the entries after this one, up to {@code last}
+     * Returns whether the mismatch may be accepted if no voter matches the log. An upgraded application must be rolled back instead. An only
+     * voter logged the digest itself, although a power failure may have removed that from its store.
      */
-    public EffectHandler.MismatchException onOutvoted(long after, long last) {
-        Doubt open = Objects.requireNonNull(doubt);
-        AgreementStore.Range before = agreed();
-        store.write(new AgreementStore.Range(
-                Math.max(after, before.after()),
-                Math.max(last, before.last()),
-                before.version(),
-                open.isPinned ? open.first.last() : 0));
-        return changed(
-                open.first,
-                IF_PREVIOUS
-                        + "a majority of the voters has run the changed one: run `cluster snapshot` for each of them, and then "
-                        + REPLACE);
+    public boolean mayAccept(EffectEntry.Digest digest, boolean isOnlyVoter) {
+        return ownVersion < digest.applicationVersion()
+                || (ownVersion == digest.applicationVersion() && !(isOnlyVoter && hadRange));
     }
 
-    /** The reason to stop for a digest that this member has logged itself; null if it has gone back, or its operator accepts the difference. */
-    public EffectHandler.@Nullable MismatchException checkOwn(EffectEntry.Digest entry) {
-        return hadRange && ownVersion == entry.applicationVersion()
-                ? changed(entry, IF_PREVIOUS + adviceToAccept())
-                : null;
+    /** Ends the mismatch. The member carries out its own effects from now on, and keeps a warning. */
+    public void accept() {
+        EffectEntry.Digest digest = Objects.requireNonNull(mismatch).latest;
+        setAgreed(digest.last(), Math.max(digest.last(), agreed().last()));
+        warnOfAcceptance(digest);
+        mismatch = null;
     }
 
-    private EffectHandler.MismatchException changed(EffectEntry.Digest entry, String furtherAdvice) {
-        return new EffectHandler.MismatchException(describe(entry)
-                + "It would repeat, lose or undo events, messages or timers. Nothing is lost: start the previous application"
-                + " again, and let the new rule depend on EntryInfo.requiredApplicationVersion(). " + furtherAdvice
-                + GUIDE);
+    private void setAgreed(long after, long last) {
+        AgreementStore.Range range = new AgreementStore.Range(after, last);
+        store.write(range);
+        agreed = range;
     }
 
-    private String describe(EffectEntry.Digest entry) {
-        return "this application (version " + ownVersion + ") gives the entries " + (entry.after() + 1) + " to "
-                + entry.last() + " other effects than the log records (version " + entry.applicationVersion() + "). ";
+    private void warnOfAcceptance(EffectEntry.Digest digest) {
+        warn(describe(digest)
+                + "No voter matched the log, so this member has accepted the difference. Effects may have been repeated"
+                + " or lost: check `cluster effects` and `cluster verify`. ");
+    }
+
+    private void warn(String text) {
+        warnings = List.of(text + GUIDE);
+        LOG.error("{}{}", group.isEmpty() ? "" : "\"" + group + "\": ", warnings.get(0));
+    }
+
+    private String describe(EffectEntry.Digest digest) {
+        return "this application (version " + ownVersion + ") gives the entries " + (digest.after() + 1) + " to "
+                + digest.last() + " other effects than the log records (version " + digest.applicationVersion()
+                + "). Pending from them here: " + state.describePending(digest.after(), digest.last())
+                + ". This also happens to an unchanged application whose effects depend on the order of a set or map, a setting, a clock"
+                + " or randomness. ";
     }
 
     private String adviceToAccept() {
-        return "delete " + store.location() + " and start again to accept the difference. ";
+        return "delete " + store.location() + " and start again. ";
     }
 
     public AgreementStore.Range agreed() {
         return Objects.requireNonNullElse(agreed, AgreementStore.Range.EMPTY);
     }
 
-    /** The member's effects have agreed with all digests after this entry. Applier thread only. */
-    public long agreesAfter() {
-        return Math.max(differingIndex, agreed().after());
-    }
-
     public int ownVersion() {
         return ownVersion;
     }
 
-    public @Nullable Doubt doubt() {
-        return doubt;
+    public @Nullable Mismatch mismatch() {
+        return mismatch;
     }
 
     public List<String> warnings() {

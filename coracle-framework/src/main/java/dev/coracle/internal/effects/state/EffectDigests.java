@@ -55,10 +55,6 @@ final class EffectDigests {
         return recorded != 0;
     }
 
-    long last() {
-        return last;
-    }
-
     long recorded() {
         return recorded;
     }

@@ -50,7 +50,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
     }
 
     public EffectRules(Settings<C, R, ?> settings, AgreementStore agreements) {
-        detector = new ChangeDetector(settings.applicationVersion, settings.group, agreements);
+        detector = new ChangeDetector(state, settings.applicationVersion, settings.group, agreements);
         codec = settings.commands;
         log = new MemberLog(settings.group);
         keys = new KeyRules<>(state, settings.results, log);
@@ -150,7 +150,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
             } else if (decoded instanceof EffectEntry.Fire || decoded instanceof EffectEntry.FireTimer) {
                 result = fire(entry, decoded, commands);
             } else if (decoded instanceof EffectEntry.Digest digest) {
-                compare(digest, entry);
+                compare(digest, entry.index());
             } else if (decoded instanceof EffectEntry.StartRecording
                     || decoded instanceof EffectEntry.StartNormalizing) {
                 detector.start();
@@ -172,10 +172,10 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         return result;
     }
 
-    private void compare(EffectEntry.Digest entry, EntryInfo info) {
+    private void compare(EffectEntry.Digest entry, long index) {
         if (state.digests.isNext(entry)) {
             // In this order, since a leader carries out the effects as soon as they count as recorded.
-            detector.onDigest(entry, info, state.digests.agreesWith(entry));
+            detector.onDigest(entry, index, state.digests.agreesWith(entry));
             synchronized (state) {
                 state.digests.recordTo(entry.last());
             }
@@ -391,7 +391,6 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
 
     @Override
     public StateMachine.@Nullable PinnedState pin() {
-        detector.onPin(state.digests.last());
         return state.used ? state.pin() : null;
     }
 

@@ -7,6 +7,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +17,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +40,8 @@ public final class EffectState {
 
     /** Has the layout of version 3. It is written from {@link EffectEntry.StartNormalizing} on. */
     private static final int NORMALIZING = 4;
+
+    private static final int MAX_DESCRIBED = 5;
 
     /** The estimated heap of each part, in bytes. */
     public record Sizes(long backlog, long timers, long keys) {
@@ -193,6 +198,31 @@ public final class EffectState {
             }
         });
         return found;
+    }
+
+    /** Names a few of the pending effects of the entries after {@code after}, up to {@code last}, for an error message. */
+    synchronized String describePending(long after, long last) {
+        Predicate<Item> isInRange =
+                item -> after < item.id().index() && item.id().index() <= last;
+        List<String> found = new ArrayList<>();
+        outboxes.all().forEach((address, outbox) -> {
+            long count = IntStream.range(0, outbox.size())
+                    .mapToObj(outbox::get)
+                    .filter(isInRange)
+                    .count();
+            if (count > 0) {
+                found.add(count
+                        + (address.kind() == Address.Kind.TOPIC ? " event(s) of " : " message(s) to ")
+                        + address.name());
+            }
+        });
+        timers.stream()
+                .filter(isInRange)
+                .limit(MAX_DESCRIBED)
+                .forEach(timer -> found.add(
+                        "timer " + TimerNames.shown(timer.name()) + " at " + Instant.ofEpochMilli(timer.timeMillis())));
+        String text = String.join(", ", found.subList(0, Math.min(found.size(), MAX_DESCRIBED)));
+        return found.isEmpty() ? "nothing" : Message.shortened(text).replaceAll("\\p{Cc}", " ");
     }
 
     /** Returns null if the outbox has no recorded effect after an id. A batch ends with the item that reaches {@code maxBytes}. */

@@ -11,6 +11,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Named items in the order of their times: the timers, or the keys. Not thread-safe. */
@@ -62,6 +63,11 @@ final class Schedule {
     /** The time of the first item; {@link Long#MAX_VALUE} without one. */
     long firstMillis() {
         return byTime.isEmpty() ? Long.MAX_VALUE : byTime.first().item.timeMillis();
+    }
+
+    /** Returns the items in the order of their times. */
+    Stream<Item> stream() {
+        return byTime.stream().map(slot -> slot.item);
     }
 
     /** The first items, as long as they meet a condition. */

@@ -63,7 +63,7 @@ public final class ReplicaRepair {
     }
 
     private static @Nullable String refusal(ReplicaSlot slot, GroupRow row) {
-        if (slot.status().whyStopped() == null) {
+        if (slot.status().whyStopped() == null && !slot.status().withholdsEffects()) {
             return "has not stopped. To replace one that runs, move it, or close it first";
         } else if (slot.lacksType()) {
             return "lacks its type, which a fresh copy would lack too. Register the type";

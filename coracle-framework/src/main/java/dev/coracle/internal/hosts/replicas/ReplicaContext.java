@@ -50,11 +50,6 @@ record ReplicaContext(
     }
 
     @Override
-    public long processStartNanos() {
-        return root.processStartNanos();
-    }
-
-    @Override
     public Caller caller() {
         return network;
     }

@@ -174,8 +174,9 @@ public final class ReplicaSlot {
         if (successor == null || successor.key() != old.key()) {
             drop(old);
         }
-        hasContradicted =
-                successor == null && status().contradictsLog() && !lastVoters().contains(old.memberId());
+        hasContradicted = successor == null
+                && (status().contradictsLog() || status().withholdsEffects())
+                && !lastVoters().contains(old.memberId());
         state = new SlotState.Vacant();
         return true;
     }

@@ -47,6 +47,11 @@ public final class SlotStatus {
         return state instanceof SlotState.GivenUp;
     }
 
+    public boolean withholdsEffects() {
+        StartedReplica last = state.started();
+        return last != null && last.engine() != null && last.engine().effects().areWithheld();
+    }
+
     boolean contradictsLog() {
         StartedReplica last = state.started();
         return last != null && last.lifecycle().contradictsLog();

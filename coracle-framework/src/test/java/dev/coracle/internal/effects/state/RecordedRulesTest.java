@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The rules of level 8, entry by entry. */
 class RecordedRulesTest {
@@ -93,16 +93,17 @@ class RecordedRulesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"a 100", "plain"})
-    void aHigherVersionStopsAndOthersWarn(String command) {
+    @CsvSource({"a 100, timer a at 1970-01-01T00:00:00.200Z", "plain, 1 event(s) of news"})
+    void aRunningMemberOfAnyVersionReportsADifferenceAndTakesNoSnapshot(String command, String effects) {
         EffectEntry.Digest recorded =
                 new Member(2, 1).command(command).rules.state().nextDigest(2);
-        assertThatThrownBy(() -> new Member(3, 2).command(command).log(recorded))
-                .hasMessageContainingAll("entries 3 to 3", "start the previous application");
-        for (int version : List.of(1, 2)) {
+        for (int version : List.of(1, 2, 3)) {
             Member other = new Member(version, 2).command(command);
             other.log(recorded);
-            assertThat(other.rules.detector().warnings()).hasSize(1);
+            assertThat(other.rules.detector().warnings().get(0))
+                    .contains("entries 3 to 3", effects, "order of a set or map", "withholds its effects");
+            assertThat(other.rules.mayPin()).isFalse();
+            assertThat(other.rules.detector().mayAccept(recorded, false)).isEqualTo(version < 3);
         }
         Member same = new Member(3, 1).command(command);
         same.log(recorded);
@@ -111,7 +112,7 @@ class RecordedRulesTest {
     }
 
     @Test
-    void theSameVersionStopsOnlyWhereItHadAgreed(@TempDir Path directory) {
+    void aStartIsRefusedOnlyWhereTheMemberHadAgreed(@TempDir Path directory) {
         EffectEntry.Digest recorded =
                 new Member(0, 1).command("a 100").rules.state().nextDigest(0);
         AgreementStore agreed = new AgreementFile(World.real().disk(), directory.resolve("agreed"), 1);
@@ -138,7 +139,7 @@ class RecordedRulesTest {
     @Test
     void aRecoveryKeepsOnlyARangeWithinItsLog(@TempDir Path directory) throws Exception {
         AgreementFile file = AgreementFile.ofReplica(World.real().disk(), directory);
-        file.replace(new AgreementStore.Range(0, 9, 0, 0));
+        file.replace(new AgreementStore.Range(0, 9));
         file.beforeRecovery(10);
         assertThat(file.read().last()).isEqualTo(9);
         file.beforeRecovery(8);
@@ -146,35 +147,38 @@ class RecordedRulesTest {
     }
 
     @Test
-    void aLeaderThatHasGoneBackStopsNobody(@TempDir Path directory) {
+    void aRolledBackMemberStartsAlthoughTheNewerVersionHadAgreed(@TempDir Path directory) {
         AgreementStore store = new AgreementFile(World.real().disk(), directory, 1);
         Member upgraded = new Member(2, 2, store).command("a 100");
-        upgraded.log(upgraded.rules.state().nextDigest(2));
+        EffectEntry.Digest recorded = upgraded.rules.state().nextDigest(2);
+        upgraded.log(recorded);
 
-        Member leader = new Member(1, 1, store).command("a 100");
-        Member unchanged = new Member(2, 2).command("a 100");
-        unchanged.log(leader.rules.state().nextDigest(leader.rules.detector().loggedVersion()));
+        Member rolledBack = new Member(1, 1, store).command("a 100");
+        rolledBack.log(recorded);
 
-        assertThat(unchanged.rules.detector().warnings()).hasSize(1);
+        assertThat(rolledBack.rules.detector().mismatch()).isNotNull();
     }
 
     @Test
-    void theSnapshotOfAChangedApplicationIsNeverServed(@TempDir Path directory) throws IOException {
-        EffectEntry.Digest recorded =
-                new Member(1, 1).command("a 100").rules.state().nextDigest(1);
-        AgreementStore store = new AgreementFile(World.real().disk(), directory, 1);
-        Member changed = new Member(2, 2, store).command("a 100");
-        ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
-        changed.rules.pin().writeTo(snapshot);
-        assertThatThrownBy(() -> changed.log(recorded)).hasMessageContaining("start the previous application");
+    void theSnapshotOfAChangedApplicationKeepsItsMismatchUntilAnotherReplacesIt() throws IOException {
+        Member leader = new Member(1, 1).command("a 100");
+        EffectEntry.Digest recorded = leader.rules.state().nextDigest(1);
+        leader.log(recorded);
 
-        Member restored = new Member(1, 1, store);
-        restored.rules.restore(new ByteArrayInputStream(snapshot.toByteArray()));
-        assertThatThrownBy(() -> restored.log(recorded)).hasMessageContaining("cluster repair");
+        Member restored = new Member(1, 1);
+        restored.rules.restore(snapshotOf(new Member(2, 2).command("a 100")));
+        restored.log(recorded);
+        assertThat(restored.rules.detector().mismatch()).isNotNull();
 
-        Member replayed = new Member(1, 1, store).command("a 100");
-        replayed.log(recorded);
-        assertThat(replayed.rules.detector().warnings()).isEmpty();
+        restored.rules.restore(snapshotOf(leader));
+        assertThat(restored.rules.detector().mismatch()).isNull();
+        assertThat(restored.rules.detector().warnings()).isEmpty();
+    }
+
+    private static ByteArrayInputStream snapshotOf(Member member) throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        member.rules.pin().writeTo(out);
+        return new ByteArrayInputStream(out.toByteArray());
     }
 
     @Test

@@ -16,8 +16,7 @@ import java.util.stream.Collectors;
 
 /** Deploys releases of the application. Each operation tells whether it has taken place. */
 record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repairs repairs, Business business) {
-    /** From this level on, the log records effects. */
-    private static final int RECORDING_LEVEL = 8;
+    private static final int NEWEST_LEVEL = 9;
 
     static final String DIFFERENCE = "other effects than the log records";
     private static final Pattern LAST_DIFFERING = Pattern.compile("(\\d+) " + DIFFERENCE);
@@ -39,7 +38,7 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
     boolean require() {
         waiting.call(
                 "require",
-                () -> fleet.client().require(RECORDING_LEVEL, fleet.release().version()));
+                () -> fleet.client().require(NEWEST_LEVEL, fleet.release().version()));
         return true;
     }
 
@@ -69,19 +68,22 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
             waiting.call("resume-moves", () -> fleet.client().resumeMoves());
             waiting.untilNone("going back on machine " + machine, () -> {
                 warned.addAll(warningGroups());
-                // The previous release stops where the wrong one has led under the same version, or has written a
-                // snapshot.
+                // The previous release is refused where the wrong one has led under the same version.
                 stoppedOn(machine).forEach(repairs::mend);
+                // It withholds its effects where the wrong one has written a snapshot.
+                fleet.sightings().stream()
+                        .filter(replica -> replica.machine() == machine && replica.withholdsEffects())
+                        .forEach(repairs::replace);
                 List<RaftStatus> unready = fleet.unready(machine);
                 if (unready.toString().contains("start the previous one")
                         && stoppedOn(machine).isEmpty()) {
-                    // The stopped replica has gone with its move.
+                    // The differing replica has gone with its move.
                     fleet.restart(machine);
                 }
                 return unready;
             });
             warned.addAll(warningGroups());
-            warned.forEach(group -> repairs.renew(group, machine, random));
+            warned.forEach(group -> repairs.renew(group, random));
             business.reports().afterTrial(warned);
             groups.existing().forEach(this::read);
             return true;

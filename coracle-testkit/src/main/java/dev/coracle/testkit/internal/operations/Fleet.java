@@ -11,6 +11,7 @@ import dev.coracle.RaftStatus;
 import dev.coracle.World;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,6 +29,10 @@ final class Fleet implements AutoCloseable {
     record Sighting(int machine, long host, GroupStatus status) {
         boolean hasStopped() {
             return status.state() == GroupStatus.State.STOPPED;
+        }
+
+        boolean withholdsEffects() {
+            return status.warnings().toString().contains("withholds its effects");
         }
 
         String problem() {
@@ -215,6 +220,15 @@ final class Fleet implements AutoCloseable {
         return sightings().stream()
                 .filter(each -> each.status.name().equals(group))
                 .toList();
+    }
+
+    /** Returns the cluster ID of a group's newest replica on any machine, or 0 if there is none. */
+    long clusterIdOf(String group) {
+        return replicas.values().stream()
+                .filter(replica -> replica.group().equals(group))
+                .max(Comparator.comparingLong(World.Replica::key).thenComparingLong(World.Replica::clusterId))
+                .map(World.Replica::clusterId)
+                .orElse(0L);
     }
 
     /** Makes a replica fail from its next start on. */

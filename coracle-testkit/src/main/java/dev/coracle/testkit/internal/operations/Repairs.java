@@ -43,21 +43,27 @@ record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
         return mend(group).contains(Operation.RECOVER);
     }
 
-    /** Gives a machine a fresh copy in the place of its replica, if it has one, and lets no member replay the log so far. */
-    void renew(String group, int machine, SplittableRandom random) {
-        for (Fleet.Sighting replica : soundReplicas(group, random)) {
-            if (replica.machine() == machine) {
-                fleet.damage(replica);
-                waiting.call("snapshot of " + group, () -> fleet.client().snapshot(group, replica.host()));
-                close(replica);
-            }
-        }
+    /** Follows the manual after a changed rule: takes snapshots, and repairs each replica that still withholds its effects. */
+    void renew(String group, SplittableRandom random) {
+        waiting.untilNone("renewing " + group, () -> {
+            List<Fleet.Sighting> replicas = soundReplicas(group, random);
+            List<Fleet.Sighting> withholding =
+                    replicas.stream().filter(Fleet.Sighting::withholdsEffects).toList();
+            replicas.stream()
+                    .filter(replica -> !replica.withholdsEffects())
+                    .forEach(replica -> waiting.get(fleet.client().snapshot(group, replica.host())));
+            withholding.stream().findFirst().ifPresent(this::replace);
+            return withholding;
+        });
+    }
+
+    /** Tries once to repair a running replica that withholds its effects. */
+    void replace(Fleet.Sighting replica) {
+        String group = replica.status().name();
+        waiting.attempt(
+                "repair " + group + " on " + replica.host(),
+                () -> fleet.client().repair(group, replica.host()));
         mend(group);
-        waiting.insist(
-                "snapshots of " + group,
-                () -> soundReplicas(group, random).stream()
-                        .map(replica -> waiting.get(fleet.client().snapshot(group, replica.host())))
-                        .toList());
     }
 
     /** Waits until the group has three replicas that run and vote, and returns them in any order. */
