@@ -88,12 +88,11 @@ final class Audit implements Reports {
         if (last != null && life != null) {
             life.lastEvent = last;
             // A recovery has said that the effects of lines that were never committed may not arrive.
-
             life.journal.stream()
                     .filter(line -> line.entry().index() > last.committedIndex()
                             && line.entry().index() <= last.id().index()
                             && ledger.authorOf(line).equals(life))
-                    .forEach(findings::excuse);
+                    .forEach(findings::excuseLoss);
         }
     }
 

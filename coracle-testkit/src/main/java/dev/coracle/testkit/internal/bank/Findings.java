@@ -19,6 +19,9 @@ final class Findings {
     private final List<Finding> all = new ArrayList<>();
     private final Set<Payment> excused = new HashSet<>();
 
+    /** The lines whose events and messages may be lost, but not repeated. */
+    private final Set<Booking> mayBeLost = new HashSet<>();
+
     /** The payments that each group has booked during the trial; null unless one is under way. */
     private @Nullable Map<String, Set<Payment>> tried;
 
@@ -58,6 +61,15 @@ final class Findings {
 
     boolean excuses(Booking line) {
         return excused.contains(line.payment());
+    }
+
+    /** Allows the event of a line, and the settlement of a debit, to be missing. All other checks still apply. */
+    void excuseLoss(Booking line) {
+        mayBeLost.add(line);
+    }
+
+    boolean excusesLoss(Booking line) {
+        return excuses(line) || mayBeLost.contains(line);
     }
 
     List<String> list() {

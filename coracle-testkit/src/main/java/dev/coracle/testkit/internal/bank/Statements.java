@@ -89,7 +89,7 @@ final class Statements {
 
     List<String> audit(Life life) {
         return ledger.ownLines(life).stream()
-                .filter(line -> !accounted.contains(line) && !findings.excuses(line))
+                .filter(line -> !accounted.contains(line) && !findings.excusesLoss(line))
                 .map(line -> "the event of " + line + " of " + life + " has not arrived")
                 .toList();
     }

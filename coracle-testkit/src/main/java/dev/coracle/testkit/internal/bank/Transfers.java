@@ -85,7 +85,8 @@ final class Transfers {
         if (!isPresent) {
             return now.isEmpty() || (now.size() == 1 && !now.get(0).isRefund() && ledger.isOfClosedAccount(debit));
         } else if (now.isEmpty()) {
-            return droppedReturns.contains(debit)
+            return findings.excusesLoss(debit)
+                    || droppedReturns.contains(debit)
                     || (ever.isEmpty() && ledger.isRestoredForGoneGroup(debit))
                     || ever.stream()
                             .anyMatch(line ->
