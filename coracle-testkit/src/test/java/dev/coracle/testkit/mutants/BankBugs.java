@@ -31,6 +31,12 @@ final class BankBugs {
                     RULE,
                     "internal/state/SkipFiles.java",
                     "entry.index() > commit",
+                    "true"),
+            new Mutant(
+                    "a group takes a return before it has logged the receipt",
+                    RULE,
+                    "internal/effects/leader/ReceiptCheck.java",
+                    "!state.hasPending(address)",
                     "true"));
 
     private BankBugs() {}

@@ -139,6 +139,12 @@ public final class Bank implements Business {
         return send(hosts, new Request(sender, new Command.Pay(payment, 0), keyOf(payment)));
     }
 
+    @Override
+    public CompletableFuture<?> sendUnwanted(HostClient hosts, String sender, String tenant) {
+        Payment payment = new Payment(payments.incrementAndGet(), tenant, 10, 0);
+        return send(hosts, new Request(sender, new Command.Pay(payment, 0), keyOf(payment)));
+    }
+
     private static Once keyOf(Payment payment) {
         return Once.key("payment " + payment.number());
     }

@@ -40,6 +40,11 @@ public interface Business {
     /** Makes one group send another a message at which releases throw until they have fixed a bug. */
     CompletableFuture<?> provoke(HostClient hosts, String sender, String recipient, int bug);
 
+    /** Makes a group send one of the {@link #tenants} a message that the tenant refuses. */
+    default CompletableFuture<?> sendUnwanted(HostClient hosts, String sender, String tenant) {
+        throw new UnsupportedOperationException("an application with tenants must implement sendUnwanted");
+    }
+
     /** Makes the publishers fail for a group's events, or work again. */
     void setOutage(String group, boolean isDown);
 

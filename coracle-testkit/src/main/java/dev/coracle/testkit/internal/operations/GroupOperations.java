@@ -46,9 +46,25 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
         if (!groups.existing().contains(name)) {
             return false;
         }
-        delete(name, List.of(name), random);
+        if (business.tenants().contains(name) && random.nextInt(3) == 0) {
+            deleteAfterReturn(name, random);
+        } else {
+            delete(name, List.of(name), random);
+        }
         groups.remove(name);
         return true;
+    }
+
+    /** Deletes a tenant that has returned a message, while the sender gets no receipts. The deletion must not return the message again. */
+    private void deleteAfterReturn(String tenant, SplittableRandom random) {
+        String sender = Groups.any(business.declaredGroups(), random);
+        long clusterId = fleet.clusterIdOf(tenant);
+        site.setReceiptsLost(clusterId, true);
+        waiting.attempt(
+                "an unwanted message to " + tenant, () -> business.sendUnwanted(fleet.client(), sender, tenant));
+        waiting.pause(5);
+        delete(tenant, List.of(tenant), random);
+        site.setReceiptsLost(clusterId, false);
     }
 
     /** Deletes the deletable shards as the manual says, and creates them again, while the other groups go on sending to them. */

@@ -51,6 +51,9 @@ public interface Site {
     /** Lets faults begin, or ends them all. */
     void setFaulty(boolean faulty);
 
+    /** Sets whether the responses to a group's incoming messages are lost, if this site can lose them. */
+    default void setReceiptsLost(long clusterId, boolean areLost) {}
+
     /** Adds a line to the run's diary. */
     void note(String line);
 }

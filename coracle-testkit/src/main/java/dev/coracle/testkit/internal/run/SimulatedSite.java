@@ -255,6 +255,11 @@ final class SimulatedSite implements Site {
     }
 
     @Override
+    public void setReceiptsLost(long clusterId, boolean areLost) {
+        processes.network().setReceiptsLost(clusterId, areLost);
+    }
+
+    @Override
     public void note(String line) {
         processes.note(line);
     }

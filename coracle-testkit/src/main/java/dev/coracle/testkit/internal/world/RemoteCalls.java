@@ -29,6 +29,9 @@ final class RemoteCalls {
     /** How long a caller needs to notice that its data does not get through. */
     static final long CONNECT_NANOS = 2_000_000_000L;
 
+    /** The number of the call that delivers messages to a group. */
+    private static final int DELIVER = 81;
+
     /**
      * A call without an answer, or a connection.
      *
@@ -39,6 +42,9 @@ final class RemoteCalls {
     private final EventQueue events;
     private final Wires wires;
     private final Set<Open> open = new LinkedHashSet<>();
+
+    /** The cluster IDs of the groups whose responses to {@link #DELIVER} are lost. */
+    private final Set<Long> losingReceipts = new LinkedHashSet<>();
 
     RemoteCalls(EventQueue events, Wires wires) {
         this.events = events;
@@ -53,6 +59,14 @@ final class RemoteCalls {
      */
     Caller caller(SimProcess process, long ownCluster, String clusterKind, long from) {
         return new ProcessCaller(process, ownCluster, clusterKind, from);
+    }
+
+    void setReceiptsLost(long clusterId, boolean areLost) {
+        var unused = areLost ? losingReceipts.add(clusterId) : losingReceipts.remove(clusterId);
+    }
+
+    private boolean losesResponse(long clusterId, int kind) {
+        return kind == DELIVER && losingReceipts.contains(clusterId);
     }
 
     /** Breaks the calls and connections whose pair of caller's and member's address matches. */
@@ -137,7 +151,7 @@ final class RemoteCalls {
         @Override
         public CompletableFuture<byte[]> callInBundle(
                 long clusterId, String address, int kind, byte[] request, Duration timeout) {
-            BundleConnection connection = connections.get(address);
+            BundleConnection connection = losesResponse(clusterId, kind) ? null : connections.get(address);
             CompletableFuture<byte[]> answer =
                     connection == null ? null : connection.call(request(clusterId, kind, request), timeout);
             return answer == null ? call(clusterId, address, kind, request, timeout) : answer;
@@ -182,6 +196,7 @@ final class RemoteCalls {
         }
 
         CompletableFuture<byte[]> send(CallRequest request, Duration timeout) {
+            answered = losesResponse(request.clusterId(), request.kind());
             Open entry = new Open(process, address, this::breakAfter);
             open.add(entry);
             var unused = answer.whenComplete((response, failure) -> open.remove(entry));

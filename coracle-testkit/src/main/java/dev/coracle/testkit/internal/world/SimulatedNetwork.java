@@ -172,6 +172,11 @@ public final class SimulatedNetwork {
         rootSilenced = silenced;
     }
 
+    /** Sets whether the responses to the delivery of messages to a group are lost. The messages themselves arrive. */
+    public void setReceiptsLost(long clusterId, boolean areLost) {
+        calls.setReceiptsLost(clusterId, areLost);
+    }
+
     boolean isRootSilenced() {
         return rootSilenced;
     }
