@@ -3,10 +3,10 @@ package dev.coracle.entities;
 import dev.coracle.RaftHost;
 import dev.coracle.effects.Once;
 import dev.coracle.rocksdb.RocksDbResources;
-import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.Random;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.LongAdder;
@@ -16,7 +16,8 @@ import java.util.concurrent.atomic.LongAdder;
  * number of shards and the duration in seconds. The results are in {@code docs/guide/entities-sizing.md}.
  */
 final class HostFootprint {
-    private static final int ENTITIES = 1_000_000;
+    private static final int ENTITIES = 50_000;
+    private static final int STATE_BYTES = 10_000;
     private static final int CONCURRENT_CALLS = 512;
     private static final int SAMPLE_SECONDS = 20;
 
@@ -45,16 +46,20 @@ final class HostFootprint {
             Entities<String> texts = Entities.of(host, type);
             Random random = new Random(1);
             // Slices of a long random text do not compress within a block.
-            String pool = new BigInteger(4 << 20, random).toString(32);
+            byte[] noise = new byte[1 << 20];
+            random.nextBytes(noise);
+            String pool = Base64.getEncoder().encodeToString(noise);
             Semaphore window = new Semaphore(CONCURRENT_CALLS);
             LongAdder written = new LongAdder();
             long start = System.nanoTime();
             for (int second = 0; second <= Integer.parseInt(arguments[2]); second += SAMPLE_SECONDS) {
                 while (System.nanoTime() - start < second * 1_000_000_000L) {
                     window.acquire();
-                    int offset = random.nextInt(pool.length() - 1000);
+                    int offset = random.nextInt(pool.length() - STATE_BYTES);
                     var unused = texts.of("e" + random.nextInt(ENTITIES))
-                            .call(new Write(pool.substring(offset, offset + 1000)), Once.key("k" + random.nextLong()))
+                            .call(
+                                    new Write(pool.substring(offset, offset + STATE_BYTES)),
+                                    Once.key("k" + random.nextLong()))
                             .whenComplete((existed, failure) -> {
                                 written.add(failure == null ? 1 : 0);
                                 window.release();
