@@ -9,20 +9,21 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
- * A future that the application gets. Its callbacks may block, so they run on the application's threads and not on the store's.
- * Waiting and polling see the outcome at once, even while all those threads are busy.
+ * A future that is returned to the application. Its callbacks may block, so they run on the callback executor and not
+ * on the store's threads. Methods such as {@code get} and {@code isDone} see the outcome immediately, even while all
+ * callback threads are busy.
  */
 public final class ApplicationFuture<T> extends CompletableFuture<T> {
     private final Executor callbacks;
 
-    /** Done before this future is, or at the same time. The application cannot add callbacks to it. */
+    /** Holds the outcome, and completes no later than this future. The application cannot add callbacks to it. */
     final CompletableFuture<T> outcome = new CompletableFuture<>();
 
     public ApplicationFuture(Executor callbacks) {
         this.callbacks = callbacks;
     }
 
-    /** Takes the outcome of a future that is done. Runs no callback, and does no harm twice. */
+    /** Copies the outcome of a completed future, and hands the callbacks to the callback executor. Idempotent. */
     public void publish(CompletableFuture<T> done) {
         if (done.isCompletedExceptionally()) {
             outcome.completeExceptionally(failureOf(done));
@@ -45,7 +46,10 @@ public final class ApplicationFuture<T> extends CompletableFuture<T> {
         }
     }
 
-    /** The outcome. Settles this future if that runs no callback, for the methods that cannot be overridden. */
+    /**
+     * Returns {@link #outcome}. If no callback would run, also completes this future, so that inherited methods that
+     * cannot be overridden see the outcome.
+     */
     private CompletableFuture<T> observed() {
         if (outcome.isDone() && !super.isDone() && getNumberOfDependents() == 0) {
             settle();
@@ -53,7 +57,10 @@ public final class ApplicationFuture<T> extends CompletableFuture<T> {
         return outcome;
     }
 
-    /** Called before a callback is added. As with any future that is done, the callback then runs at once. */
+    /**
+     * Completes this future if the outcome is known. The JDK calls this method before it adds a callback, so the
+     * callback then runs immediately, as with any completed future.
+     */
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
         if (outcome.isDone() && !super.isDone()) {

@@ -9,7 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reports the application's calls of one store to its observer. A call within another one counts as a part of that. */
+/**
+ * Reports the application's calls on a store to the {@link RequestObserver}. A nested call is part of the outer call's
+ * trace.
+ */
 public final class CallTraces {
     private static final String GROUP = "store";
 
@@ -25,7 +28,7 @@ public final class CallTraces {
         return observer != null;
     }
 
-    /** Makes a call on the application's thread. */
+    /** Starts a call on the application's thread, and traces it until the returned future completes. */
     public <T> CompletableFuture<T> of(RequestObserver.Kind kind, Supplier<CompletableFuture<T>> begin) {
         RequestObserver.Trace trace =
                 observer == null || TracedCall.current() != null ? null : observer.onStart(kind, GROUP);
@@ -35,7 +38,7 @@ public final class CallTraces {
         TracedCall call = new TracedCall(trace);
         try {
             CompletableFuture<T> result = TracedCall.within(call, begin);
-            // The application's own callbacks must not delay the end.
+            // Observe the inner future, so that the application's callbacks do not delay the end of the trace.
             scheduler.whenDone(
                     result instanceof ApplicationFuture<T> shown ? shown.outcome : result,
                     (value, failure) -> call.end(

@@ -12,39 +12,44 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The way to the store's state machine: through this process's own member, or through a client. */
+/**
+ * Sends commands and queries to the store's state machine, through either this process's own member or a remote client.
+ */
 public interface Cluster extends AutoCloseable {
     /** Proposes a command outside of any session. */
     CompletableFuture<Reply> propose(Request.Command command, Duration timeout);
 
-    /** Makes one try of a request, or fails with {@link Refusal#STARTING} while this process has too many writes under way. */
+    /**
+     * Sends one attempt of a request, or fails with {@link Refusal#STARTING} if this process has too many writes in
+     * flight.
+     */
     default CompletableFuture<Reply> pace(Request request, Supplier<CompletableFuture<Reply>> send) {
         return send.get();
     }
 
     CompletableFuture<ClientSession<Request, Reply>> openSession();
 
-    /** Asks linearizably. */
+    /** Runs a linearizable query. */
     CompletableFuture<Reply> ask(Request.Question question, Duration timeout);
 
-    /** Asks a question that waits, and whose answer may come from a member that lags. */
+    /** Sends a long-poll query. The response may come from a member that lags behind the leader. */
     CompletableFuture<Reply> poll(Request.Question question, Duration timeout);
 
-    /** Whether no request will ever succeed again. */
+    /** Returns whether the member or client has stopped permanently, so that all further requests fail. */
     boolean hasStopped();
 
     Optional<Raft<?, ?, ?>> member();
 
-    /** The term of this process's member, or 0 if there is none. */
+    /** Returns the Raft term of this process's member, or 0 if the process is not a member. */
     default long term() {
         return member().map(Raft::term).orElse(0L);
     }
 
-    /** The status of this member's own state; null in a client. */
+    /** Returns the status of this member's copy of the store, or null in a client. */
     @Nullable
     StoreStatus localStatus();
 
-    /** The store's capacity as this member sees it; empty in a client. Asks nobody. */
+    /** Returns the store's capacity as this member sees it, or empty in a client. Sends no request. */
     default Optional<StoreCapacity> capacity() {
         return Optional.empty();
     }

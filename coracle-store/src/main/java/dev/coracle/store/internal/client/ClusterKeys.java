@@ -20,7 +20,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The implementation of {@link Keys}, once for the application and once for the structures. */
+/**
+ * Implements {@link Keys} by sending requests to the cluster. The application and the built-in structures, such as maps
+ * and counters, use separate instances.
+ */
 public final class ClusterKeys implements Keys {
     private final Requests requests;
     private final Watches watches;
@@ -34,17 +37,20 @@ public final class ClusterKeys implements Keys {
         this.forApplication = forApplication;
     }
 
-    /** Keys whose futures may get callbacks that block. */
+    /** Returns an instance for the application, whose futures allow callbacks that block. */
     public static Keys forApplication(Requests requests, Watches watches) {
         return new ClusterKeys(requests, watches, true, requests.traces());
     }
 
-    /** Keys whose futures complete on the store's own threads. */
+    /** Returns an instance for the built-in structures, whose futures complete on the store's own threads. */
     public static Keys forStructures(Requests requests, Watches watches) {
         return new ClusterKeys(requests, watches, false, requests.traces());
     }
 
-    /** The same without traces, for the many reads of a list of locks, which a status page repeats. */
+    /**
+     * Returns an internal instance that reports no traces. Listing locks takes many reads, and status pages do it
+     * regularly.
+     */
     public static Keys forDirectory(Requests requests, Watches watches) {
         return new ClusterKeys(requests, watches, false, new CallTraces(null, requests.scheduler()));
     }
@@ -76,7 +82,7 @@ public final class ClusterKeys implements Keys {
     @Override
     public CompletableFuture<Result.Txn> txn(Op.Txn txn) {
         try {
-            // This bounds the nesting, which the next step walks.
+            // Validate first: this limits the nesting depth, and mayWrite() below is recursive.
             Validation.check(new Request.Write(txn));
         } catch (StoreException refusal) {
             return CompletableFuture.failedFuture(refusal);

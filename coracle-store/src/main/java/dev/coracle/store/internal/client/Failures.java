@@ -5,36 +5,36 @@ import dev.coracle.store.StoreException;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
 
-/** Classifies what requests fail with. */
+/** Classifies and creates the exceptions with which store requests fail. */
 public final class Failures {
     private Failures() {}
 
-    /** The failure without the wrappers of futures. */
+    /** Unwraps any {@link CompletionException}s around a failure. */
     public static Throwable cause(Throwable failure) {
         return failure instanceof CompletionException wrapper && wrapper.getCause() != null
                 ? cause(wrapper.getCause())
                 : failure;
     }
 
-    /** Whether the store has refused a request for this reason. */
+    /** Returns whether the failure is a {@link StoreException} of the given kind. */
     public static boolean is(StoreException.Kind kind, Throwable failure) {
         return cause(failure) instanceof StoreException refusal && refusal.kind() == kind;
     }
 
-    /** Whether a command that has failed may still be applied. */
+    /** Returns whether the outcome of a failed command is unknown, so that it may still be applied. */
     public static boolean isUnknown(Throwable failure) {
         return !(cause(failure) instanceof StoreException)
                 && RaftException.of(failure).certainty() == RaftException.Certainty.UNKNOWN;
     }
 
-    /** Whether a limit of the member, or of the way to it, has refused a request. */
+    /** Returns whether a request was rejected because the member, or the connection to it, was overloaded. */
     static boolean isOverload(Throwable failure) {
         return cause(failure) instanceof RaftException raft
                 ? raft.kind() == RaftException.Kind.OVERLOADED
                 : is(StoreException.Kind.OVERLOADED, failure);
     }
 
-    /** Whether the same request may succeed later, as long as the store is open. */
+    /** Returns whether a retry of the failed request may succeed, provided that the store is still open. */
     static boolean isTemporary(Throwable failure) {
         if (cause(failure) instanceof RaftException raft) {
             return raft.kind() != RaftException.Kind.REFUSED
@@ -44,9 +44,11 @@ public final class Failures {
         return is(StoreException.Kind.OVERLOADED, failure);
     }
 
-    /** The store's own refusal if the leader had no room for a command, and otherwise the failure itself. */
+    /**
+     * Converts the leader's "store is full" refusal to a {@link StoreException}. Returns any other failure unchanged.
+     */
     static RuntimeException orFull(RaftException failure) {
-        // After a try whose outcome is unknown, a refusal says nothing about the command.
+        // Require NOT_DONE: an earlier attempt with an unknown outcome may have been applied despite the refusal.
         return failure.certainty() == RaftException.Certainty.NOT_DONE && Refusal.FULL.matches(failure)
                 ? new StoreException(
                         StoreException.Kind.FULL,
@@ -55,7 +57,7 @@ public final class Failures {
                 : failure;
     }
 
-    /** A failure of a request that has had no effect, and may be repeated. */
+    /** Returns an exception for a request that has had no effect and may be retried. */
     public static RaftException retryable(RaftException.Kind kind, String text) {
         return new RaftException(kind, RaftException.Certainty.RETRY, null, text, null);
     }
@@ -69,7 +71,7 @@ public final class Failures {
                 null);
     }
 
-    /** The same failure with the stack of the calling thread. */
+    /** Returns a copy of the failure that has the calling thread's stack trace. */
     static RuntimeException onThisThread(Throwable failure) {
         if (cause(failure) instanceof StoreException refusal) {
             return new StoreException(refusal.kind(), refusal.getMessage());

@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A list whose elements carry its links, so that adding and removing neither allocate nor hash. An element is in at most one. Not
- * thread-safe.
+ * A doubly linked list whose elements hold the links, so that adding and removing need no allocation or hashing. An
+ * element can be in only one list at a time. Not thread-safe.
  */
 final class IntrusiveList<E extends IntrusiveList.Link<E>> {
-    /** The base class of an element. Both links are null while it is in no list. */
+    /** The base class of list elements. Both links are null while the element is not in a list. */
     abstract static class Link<E> {
         private @Nullable E previous;
         private @Nullable E next;
@@ -28,7 +28,7 @@ final class IntrusiveList<E extends IntrusiveList.Link<E>> {
         last = element;
     }
 
-    /** Does nothing if the element is not in the list. */
+    /** Removes an element. Does nothing if the element is not in the list. */
     @SuppressWarnings("ReferenceEquality") // The identity of the element is meant.
     void remove(E element) {
         E previous = links(element).previous;
@@ -55,7 +55,7 @@ final class IntrusiveList<E extends IntrusiveList.Link<E>> {
         return elements;
     }
 
-    /** Private fields cannot be reached through a type variable. */
+    /** Upcasts an element, because private fields cannot be accessed through a type variable. */
     private Link<E> links(E element) {
         return element;
     }

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the steps of watches on a limited number of the callback threads, so that listeners that block leave threads for the
- * application's other callbacks. Its queue has at most one step of each watch.
+ * Runs watch listeners on a limited number of the callback threads, so that blocking listeners cannot starve the
+ * application's other callbacks. The queue holds at most one task per watch.
  */
 final class ListenerExecutor implements Executor {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -39,7 +39,7 @@ final class ListenerExecutor implements Executor {
     }
 
     private void start(Runnable first) {
-        // The thread goes on with the waiting steps itself, since starting another task may fail for lack of memory.
+        // Drain the queue on this thread, because submitting another task could fail for lack of memory.
         callbacks.execute(() -> {
             for (Runnable step = first; step != null; step = next()) {
                 try {
@@ -55,7 +55,7 @@ final class ListenerExecutor implements Executor {
         try {
             LOG.error("a step of a watch has failed", thrown);
         } catch (OutOfMemoryError unreported) {
-            // The other watches must go on.
+            // Ignore the logging failure, so that the other watches keep running.
         }
     }
 

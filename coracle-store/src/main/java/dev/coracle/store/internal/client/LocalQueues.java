@@ -10,16 +10,19 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The waiters of one process, by lock and in the order of its queue. The others cannot go before the oldest, so they need
- * not ask for their turn, and cost the cluster nothing while they wait. Thread-safe.
+ * Tracks this process's waiters for each lock, in queue order. Only the oldest local waiter polls the cluster, because
+ * the others cannot acquire the lock before it does. Thread-safe.
  */
 public final class LocalQueues {
-    /** By create revision. No inner map stays empty. */
+    /** The waiters of each queue, by the create revision of their keys. Empty inner maps are removed. */
     private final Map<Span, NavigableMap<Long, CompletableFuture<Boolean>>> queues = new HashMap<>();
 
     LocalQueues() {}
 
-    /** Adds a waiter, which must {@link #leave}. Completes when no older one is left, or it is woken or has left. */
+    /**
+     * Adds a waiter, which must later call {@link #leave}. The future completes when no older local waiter remains, or
+     * when this waiter is woken or leaves.
+     */
     public synchronized CompletableFuture<Boolean> join(Span queue, long createRevision) {
         NavigableMap<Long, CompletableFuture<Boolean>> waiters =
                 queues.computeIfAbsent(queue, unused -> new TreeMap<>());
@@ -31,13 +34,13 @@ public final class LocalQueues {
         return oldest;
     }
 
-    /** Whether the waiter behind another one exists, and has not been woken. */
+    /** Returns whether there is a local waiter behind the given one that has not been woken yet. */
     public synchronized boolean isNextAsleep(Span queue, long createRevision) {
         Map.Entry<Long, CompletableFuture<Boolean>> next = waitersOf(queue).higherEntry(createRevision);
         return next != null && !next.getValue().isDone();
     }
 
-    /** Wakes the waiters that are older than a revision. */
+    /** Wakes the waiters whose keys were created before the given revision. */
     public void wakeBefore(Span queue, long revision) {
         List<CompletableFuture<Boolean>> older;
         synchronized (this) {
@@ -50,7 +53,9 @@ public final class LocalQueues {
         return queues.getOrDefault(queue, Collections.emptyNavigableMap());
     }
 
-    /** Removes a waiter. It does no harm twice, and a second call makes up for one that has thrown. */
+    /**
+     * Removes a waiter and wakes the oldest remaining one. Idempotent, so it can be called again after it has thrown.
+     */
     public void leave(Span queue, long createRevision) {
         CompletableFuture<Boolean> own;
         CompletableFuture<Boolean> next = null;

@@ -1,8 +1,11 @@
 package dev.coracle.store.internal.client;
 
-/** Where the store logs. */
+/** Holds the name of the store's logger. */
 public final class Logging {
-    /** The name of the logger: that of the public interface, on which the classes below it must not depend. */
+    /**
+     * The logger is named after the public {@code Store} interface. The name is a string because internal classes must
+     * not depend on that interface.
+     */
     public static final String NAME = "dev.coracle.store.Store";
 
     private Logging() {}

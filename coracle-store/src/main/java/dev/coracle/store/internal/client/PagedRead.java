@@ -11,19 +11,19 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a span in ascending order of keys, a page after the other at one revision. */
+/** Reads a key range page by page, in ascending key order and at a single revision. */
 public final class PagedRead {
-    /** How often a read of the newest revision begins again after a compaction has overtaken it. */
+    /** How many times a read of the latest revision restarts because that revision was compacted during the read. */
     private static final int MAX_RESTARTS = 3;
 
-    /** The whole result, and the cluster that gave it. */
+    /** The combined result of all pages, and the ID of the cluster that returned it. */
     public record Content(long clusterId, Result.Get result) {}
 
     private final Requests requests;
     private final Op.Get whole;
     private final CompletableFuture<Content> outcome = new CompletableFuture<>();
 
-    // Used by one request's callback after the other.
+    // No locking is needed: the callbacks of the page requests run one at a time.
     private final List<KeyValue> entries = new ArrayList<>();
     private Result.@Nullable Get first;
     private int restarts;

@@ -3,12 +3,15 @@ package dev.coracle.store.internal.client;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.model.Request;
 
-/** The kinds of questions that wait. Each has places of its own on a member, so that watches never crowd out waiters. */
+/**
+ * The kinds of long-poll queries. A member has separate slots ("places") for each kind, so that watches cannot crowd
+ * out lock waiters.
+ */
 public enum PollKind {
     WAITERS(16_384),
     WATCHES(12_288);
 
-    /** A question takes one place, and one more for each so many bytes of its keys. */
+    /** A query takes one slot, plus one more for every this many bytes of its keys. */
     private static final int BYTES_PER_PLACE = 512;
 
     private final int places;
@@ -17,17 +20,17 @@ public enum PollKind {
         this.places = places;
     }
 
-    /** How many places a member has for this kind. */
+    /** Returns the number of slots that a member has for long polls of this kind. */
     public int places() {
         return places;
     }
 
-    /** The kind of an {@code AwaitTurn} or an {@code AwaitChanges}. */
+    /** Returns the kind of an {@code AwaitTurn} or {@code AwaitChanges} query. */
     public static PollKind of(Request question) {
         return question instanceof Request.AwaitTurn ? WAITERS : WATCHES;
     }
 
-    /** How many places such a question takes. */
+    /** Returns the number of slots that an {@code AwaitTurn} or {@code AwaitChanges} query takes. */
     public static int placesOf(Request question) {
         int bytes = question instanceof Request.AwaitTurn turn
                 ? bytesOf(turn.queue()) + turn.key().size()

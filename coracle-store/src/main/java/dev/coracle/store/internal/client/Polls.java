@@ -15,27 +15,27 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the questions that wait: those of a process's watches and waiters. Thread-safe.
+ * Sends the long-poll queries of this process's watches and lock waiters. Thread-safe.
  *
- * <p>A member that has no place for a question still answers it if there is news, and otherwise refuses it. Such questions are
- * put off, and asked again in turn at a limited rate. A process may have more questions under way than a member lets wait, so
- * those that wait never keep the others from being asked.
+ * <p>A member without a free slot still responds to a poll if it has news, and otherwise refuses it. Refused polls are
+ * deferred, and retried in order at a limited rate. A process may have more polls in flight than a member has slots, so
+ * the waiting polls never prevent the others from being sent.
  *
- * <p>A question that times out is put off too, and gets twice the time. A member whose backlog is longer than the timeout would
- * otherwise work only on questions whose time is almost up, and answer none in time.
+ * <p>A poll that times out is also deferred, and its timeout is doubled. Otherwise a member whose backlog exceeds the
+ * timeout would work only on polls that are about to expire, and respond to none in time.
  */
 public final class Polls {
-    /** A poll lasts half of this time if nothing happens. */
+    /** The initial timeout of a poll. If nothing happens, the member responds after half of this time. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration MAX_TIMEOUT = TIMEOUT.multipliedBy(8);
 
     static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** How many places the questions have that are asked again in one round. */
+    /** The number of slots' worth of deferred polls that are retried in one round. */
     static final int ROUND_PLACES = 256;
 
-    /** How many places new questions have beyond the member's. */
+    /** The number of slots by which this process's new polls may exceed a member's capacity. */
     static final int SPARE_PLACES = 768;
 
     private final Cluster cluster;
@@ -46,7 +46,11 @@ public final class Polls {
     private final Sender watches = new Sender(PollKind.WATCHES);
     private final LocalQueues localQueues = new LocalQueues();
 
-    /** @param onDelay hears the reason whenever a question is put off that was first asked long ago */
+    /**
+     * Creates a poll sender.
+     *
+     * @param onDelay receives the reason whenever a poll that was first sent at least {@link #TIMEOUT} ago is deferred
+     */
     Polls(Cluster cluster, Scheduler scheduler, BooleanSupplier stopped, Consumer<Throwable> onDelay) {
         this.cluster = cluster;
         this.scheduler = scheduler;
@@ -54,12 +58,15 @@ public final class Polls {
         this.onDelay = onDelay;
     }
 
-    /** Tells which of this process's waiters have to poll. */
+    /** Returns the local lock queues, which decide which of this process's waiters need to poll. */
     public LocalQueues localQueues() {
         return localQueues;
     }
 
-    /** Asks until the member has room for the question and has started. Canceling the future ends that. */
+    /**
+     * Sends a long poll, and retries while the member is overloaded or starting. Canceling the future stops the
+     * retries.
+     */
     public CompletableFuture<Reply> poll(Request.Question question) {
         try {
             var unused = Wire.check(question);
@@ -78,7 +85,7 @@ public final class Polls {
         volatile Duration timeout = TIMEOUT;
         volatile @Nullable CompletableFuture<Reply> sent;
 
-        /** Guarded by its sender. */
+        /** Whether this poll currently occupies its slots. Guarded by its {@link Sender}. */
         boolean hasPlaces;
 
         Poll(Request.Question question, long sinceNanos) {
@@ -91,7 +98,8 @@ public final class Polls {
         public boolean cancel(boolean interrupt) {
             boolean canceled = super.cancel(interrupt);
             CompletableFuture<Reply> last = sent;
-            // A member in another process cannot be told, so the question keeps its places until it is answered.
+            // Cancel only on a local member. A remote member cannot be notified, so the poll keeps its slots until the
+            // response arrives.
             if (last != null && cluster.member().isPresent()) {
                 last.cancel(false);
             }
@@ -99,11 +107,14 @@ public final class Polls {
         }
     }
 
-    /** Sends the questions of one kind. A question does no harm twice, so it is asked again after an error. */
+    /** Sends the polls of one {@link PollKind}. Polls are idempotent, so they are retried after an error. */
     private final class Sender {
         private final int newPlaces;
 
-        /** Guarded by this, like the fields below. Not an {@code ArrayDeque}, which loses its content if it fails to grow. */
+        /**
+         * The deferred polls. Guarded by {@code this}, like the fields below. Not an {@code ArrayDeque}, which loses
+         * its content if it fails to grow.
+         */
         @SuppressWarnings("JdkObsolete")
         private final Queue<Poll> putOff = new LinkedList<>();
 
@@ -183,7 +194,10 @@ public final class Polls {
             putOff.add(poll);
         }
 
-        /** A question leaves the queue only after it was sent, so a round that throws can be run again. */
+        /**
+         * Retries a batch of deferred polls. A poll leaves the queue only after it was sent, so this method can be run
+         * again if it throws.
+         */
         private void round() {
             int places = 0;
             for (int left = putOffCount(); left > 0; left--) {

@@ -6,7 +6,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
-/** Limits a process's pending requests, so that the cluster's own limits leave room for renewals. Thread-safe. */
+/**
+ * Limits the number and size of a process's pending requests, so that lease renewals still fit within the cluster's own
+ * limits. Thread-safe.
+ */
 final class Quota {
     private static final int MAX_REQUESTS = 4096;
 
@@ -20,7 +23,10 @@ final class Quota {
         this.scheduler = scheduler;
     }
 
-    /** Makes a request if there is room for it. The room is free again before the returned future completes. */
+    /**
+     * Sends a request, or fails as overloaded if the quota is used up. The request's share of the quota is released
+     * before the returned future completes.
+     */
     CompletableFuture<Reply> within(int sizeBytes, Supplier<CompletableFuture<Reply>> request) {
         Room room = new Room(sizeBytes);
         if (!maybeTake(room)) {
@@ -63,7 +69,7 @@ final class Quota {
         }
     }
 
-    /** The room of one request. It is released once, also if its step is run again. */
+    /** One request's share of the quota. It is released only once, even if the releasing step runs again. */
     private static final class Room {
         final int sizeBytes;
         final CompletableFuture<Reply> outcome = new CompletableFuture<>();

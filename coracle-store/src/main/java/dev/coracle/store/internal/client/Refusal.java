@@ -4,20 +4,23 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
 
 /**
- * The refusals of a member on which a process acts, and which come as failures instead of replies. Released versions tell them
- * apart by the words with which they begin, so those never change.
+ * The refusals that a member reports as exceptions instead of replies, and that the sender must recognize. Released
+ * versions identify them by the beginning of the message, so that wording must never change.
  */
 public enum Refusal {
     /**
-     * The state is not bound to its cluster yet. Clients of all versions repeat the request, so a leader also holds back writes
-     * with it. Nothing follows the words.
+     * The state machine does not have its cluster ID yet. Clients of all versions retry such a request, so the leader
+     * also uses this refusal to delay writes. The message has no further detail.
      */
     STARTING("the store is starting"),
 
-    /** A member's heap would not hold the growth. */
+    /** The write would not fit in the heap of some member. */
     FULL("the store is full: "),
 
-    /** The framework's word that the member threw, hung or failed. Earlier versions also report a timeout like this. */
+    /**
+     * The framework's message for a query that failed because the member threw an exception, hung or stopped. Earlier
+     * versions also report a timeout this way.
+     */
     MEMBER_FAULT("the query ");
 
     private final String words;
@@ -38,7 +41,7 @@ public enum Refusal {
         return new CommandRefusedException(words + detail);
     }
 
-    /** Whether a request has failed with this refusal, here or at another member. */
+    /** Returns whether the failure is this refusal, raised either locally or by another member. */
     boolean matches(Throwable failure) {
         Throwable cause = Failures.cause(failure);
         return (cause instanceof RaftException ? cause.getCause() : cause) instanceof CommandRefusedException refusal

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster as a process reaches it that is no member. */
+/** Connects a process that is not a member to the store, through a {@link RaftClient}. */
 public final class RemoteCluster implements Cluster {
     private final RaftClient<Request, Reply> client;
     private volatile boolean closed;

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends checked requests to the cluster. Repeats them while the store is starting or a session has expired, and turns refusals
- * into {@link StoreException}s. Thread-safe.
+ * Validates requests and sends them to the cluster. Retries them while the store is starting or after a session has
+ * expired, and converts refusals to {@link StoreException}s. Thread-safe.
  */
 public final class Requests {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -51,12 +51,14 @@ public final class Requests {
         return timeout;
     }
 
-    /** For the steps that follow these requests. */
+    /** Returns the scheduler on which callers run the steps that follow a request. */
     public Scheduler scheduler() {
         return scheduler;
     }
 
-    /** Proposes a command in a session, which repeats it as needed and applies it once. */
+    /**
+     * Proposes a command in a client session, which retries it as needed and ensures that it is applied at most once.
+     */
     public CompletableFuture<Reply> once(Request.Command command, Duration limit) {
         return send(command, limit, timeLeft -> sessions.propose(command, timeLeft));
     }
@@ -66,7 +68,10 @@ public final class Requests {
         return send(command, limit, timeLeft -> cluster.propose(command, timeLeft.get()));
     }
 
-    /** Proposes a command that does no harm twice, such as a renewal. It needs no session, and yet follows a change of leader. */
+    /**
+     * Proposes an idempotent command, such as a lease renewal. It needs no session, and is resent if the leader
+     * changes.
+     */
     public CompletableFuture<Reply> repeat(Request.Command command, Duration limit) {
         return send(command, limit, timeLeft -> Resender.send(cluster, scheduler, command, timeLeft.get()));
     }
@@ -75,7 +80,7 @@ public final class Requests {
         return send(question, timeout, timeLeft -> cluster.ask(question, timeLeft.get()));
     }
 
-    /** Asks beside the quota, for the few questions on which the holds of this process depend. */
+    /** Runs a query that is exempt from the quota. Only for the few reads that verify this process's lock holds. */
     public CompletableFuture<Reply> check(Request.Question question, Duration limit) {
         return begin(timeLeft -> cluster.ask(question, timeLeft.get()), limit);
     }
@@ -89,8 +94,8 @@ public final class Requests {
     }
 
     /**
-     * Runs a task after a pause, and returns true, if the request that has failed is worth repeating. If the task throws, it is
-     * run again.
+     * Schedules a retry after a short backoff if the failure is temporary, and returns whether it did. If the retry
+     * task throws, it is run again.
      */
     public boolean maybeRetry(Throwable failure, Runnable again) {
         boolean worthIt = !hasStopped() && Failures.isTemporary(failure);
@@ -101,12 +106,12 @@ public final class Requests {
         return worthIt;
     }
 
-    /** Nobody else learns why a lock or a watch makes no progress. */
+    /** Logs a retry, since the application has no other way to learn why a lock or a watch makes no progress. */
     private void warnOfRetry(Throwable failure) {
         maybeWarn("a lock or a watch tries again: " + Failures.cause(failure).getMessage());
     }
 
-    /** Logs a warning, unless one was logged in the last seconds. */
+    /** Logs a warning, unless one was logged in the last ten seconds. */
     public void maybeWarn(String text) {
         long dueNanos = nextWarningNanos.get();
         long nowNanos = scheduler.nanoTime();
@@ -125,7 +130,7 @@ public final class Requests {
         return sessions.close();
     }
 
-    /** Makes one try. */
+    /** Sends one attempt of a request. */
     private interface Sender {
         CompletableFuture<Reply> send(Supplier<Duration> timeLeft);
     }
@@ -161,7 +166,7 @@ public final class Requests {
         Supplier<Duration> timeLeft = () -> Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime()));
         scheduler.whenAnswered(
                 sender.send(timeLeft),
-                // A session may have to be opened first.
+                // Allow extra time, because a session may have to be opened first.
                 timeLeft.get().plus(timeout),
                 (reply, failure) -> {
                     if (failure != null) {
@@ -195,7 +200,10 @@ public final class Requests {
         }
     }
 
-    /** A member that waits for the other first members has no term yet, and refuses its status with their names. */
+    /**
+     * Fails a request because the store has not started. A member that still waits for the other initial members has
+     * term 0, and its status request fails with a message that names them; that message is used if available.
+     */
     private void failAsNotStarted(CompletableFuture<Reply> outcome) {
         CompletableFuture<?> status = cluster.member()
                 .filter(member -> member.term() == 0)

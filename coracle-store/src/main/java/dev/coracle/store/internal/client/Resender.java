@@ -8,11 +8,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a command that does no harm twice again and again, until one copy is answered. The framework never repeats a command
- * without a session, so a single copy would wait for a leader that hangs, long after that was replaced.
+ * Resends an idempotent command at intervals until one copy gets a response. The framework never retries a command
+ * without a session, so a single copy would keep waiting for an unresponsive leader long after a new one was elected.
  *
- * <p>A member knows when the leader may have changed, and until then waits for its latest copy. Otherwise a crowd's renewals would
- * multiply just when the leader is slow.
+ * <p>A process that is a member resends only if its term has changed or its latest copy has failed. Otherwise the
+ * renewals of many leases would multiply just when the leader is slow.
  */
 public final class Resender {
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -23,7 +23,7 @@ public final class Resender {
     private final long deadlineNanos;
     private final CompletableFuture<Reply> outcome = new CompletableFuture<>();
 
-    /** The latest copy, and the term before it was sent. Used by one step after the other. */
+    /** The response to the most recently sent copy. No locking is needed, because the steps run one at a time. */
     private CompletableFuture<?> latest = CompletableFuture.completedFuture(true);
 
     private long latestTerm;
@@ -35,7 +35,10 @@ public final class Resender {
         deadlineNanos = scheduler.nanoTime() + timeout.toNanos();
     }
 
-    /** Gives the first reply. After a failure, whatever its certainty, another copy may still be applied. */
+    /**
+     * Sends the command, and returns a future for the first reply. If the future fails, another copy may still be
+     * applied, whatever certainty the exception reports.
+     */
     public static CompletableFuture<Reply> send(
             Cluster cluster, Scheduler scheduler, Request.Command command, Duration timeout) {
         Resender resender = new Resender(cluster, scheduler, command, timeout);

@@ -14,18 +14,22 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a store's steps. Its clock, timer and threads all come from a {@link World}, so that the store can be simulated whole.
- * Steps are short, run none of the application's code, and wait behind none. Thread-safe.
+ * Runs the store's asynchronous steps, which are short callbacks that neither run nor wait for application code. The
+ * clock, timer and threads come from a {@link World}, so that the whole store can be simulated. Thread-safe.
  *
- * <p>A chain in which each step arranges the next through this class cannot end in silence, not even with a full heap. A step is
- * registered before the one before it returns, and stays so until it, or else its handler of errors, has returned normally. A
- * periodic sweep, which needs no memory to run again, calls these handlers as often as it takes. It also runs the steps whose
- * future has lost its callbacks, as happens when it completes without memory.
+ * <p>A chain in which each step schedules the next through this class cannot be lost silently, even when the heap is
+ * full. A step is registered before its predecessor returns, and stays registered until the step or its error handler
+ * has returned normally. A periodic sweep, which needs no memory to reschedule itself, calls the error handlers until
+ * they succeed. The sweep also runs steps whose future has lost its callbacks, which happens if the future completes
+ * while memory is exhausted.
  */
 public final class Scheduler implements AutoCloseable {
     private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** How many sweeps a request may outlast its timeout. Sweeps are counted, not time, since the process may have paused. */
+    /**
+     * The number of sweeps by which a request may exceed its timeout. Sweeps are counted instead of time, because the
+     * process may have been paused.
+     */
     private static final int MAX_OVERDUE_SWEEPS = 8;
 
     private static final String OVERDUE =
@@ -35,7 +39,7 @@ public final class Scheduler implements AutoCloseable {
     private final World.Worker timer;
     private final Executor steps;
 
-    /** Guarded by this, like {@link #closed}. */
+    /** The registered steps. Guarded by {@code this}, like {@link #closed}. */
     private final IntrusiveList<Step> unfinished = new IntrusiveList<>();
 
     private boolean closed;
@@ -51,16 +55,16 @@ public final class Scheduler implements AutoCloseable {
         return world.clock().nanoTime();
     }
 
-    /** The threads that may run the application's code. No step may depend on them. */
+    /** Returns the executor for application code. Steps must not depend on it, because that code may block. */
     public Executor callbacks() {
         return world.threads().dependents();
     }
 
     /**
-     * Runs a step on the timer's thread. After the close, it runs at once on another thread instead, and must not schedule
-     * itself again.
+     * Runs a step on the timer thread after a delay. Once this scheduler is closed, the step runs immediately on
+     * another thread instead, and must not reschedule itself.
      *
-     * @param onError is called if the step throws, and again until it returns normally
+     * @param onError called if the step throws, and again until it returns normally
      */
     public void schedule(Runnable step, long delayNanos, Consumer<Throwable> onError) {
         Delayed delayed = new Delayed(step, onError);
@@ -73,15 +77,16 @@ public final class Scheduler implements AutoCloseable {
         });
     }
 
-    /** The same for a step that does no harm twice. If it throws, it is run again. */
+    /** Runs an idempotent step on the timer thread after a delay. If the step throws, it is run again. */
     public void schedule(Runnable step, long delayNanos) {
         schedule(step, delayNanos, thrown -> step.run());
     }
 
     /**
-     * Runs a step when a future is done, as {@code whenComplete} does. The future must end, or the step stays in memory.
+     * Runs a step when a future completes, as {@code whenComplete} does. The step stays in memory until then, so the
+     * future must complete eventually.
      *
-     * @param onError is called if the step throws, and again until it returns normally
+     * @param onError called if the step throws, and again until it returns normally
      */
     public <T> void whenDone(
             CompletableFuture<T> future, BiConsumer<T, @Nullable Throwable> step, Consumer<Throwable> onError) {
@@ -89,12 +94,15 @@ public final class Scheduler implements AutoCloseable {
         register(dependent, dependent::attach);
     }
 
-    /** The same for a step that does no harm twice. If it throws, it is run again. */
+    /** Runs an idempotent step when a future completes. If the step throws, it is run again. */
     public void whenDone(CompletableFuture<?> future, Runnable step) {
         whenDone(future, (value, failure) -> step.run(), thrown -> step.run());
     }
 
-    /** The same for a request of the framework. If an error there has kept it from ending in time, its outcome is unknown. */
+    /**
+     * Runs a step when a framework request completes. If the request is still pending well after its timeout, because
+     * of an error in the framework, it is failed with an unknown outcome.
+     */
     <T> void whenAnswered(
             CompletableFuture<T> request,
             Duration timeout,
@@ -104,12 +112,15 @@ public final class Scheduler implements AutoCloseable {
         register(dependent, dependent::attach);
     }
 
-    /** Whether a request was failed by {@link #whenAnswered}, so that the framework may still count it as pending. */
+    /**
+     * Returns whether {@link #whenAnswered} failed the request as overdue. The framework may still count such a request
+     * as pending.
+     */
     static boolean isOverdue(Throwable failure) {
         return OVERDUE.equals(Failures.cause(failure).getMessage());
     }
 
-    /** Like {@code thenApply}, as a step. */
+    /** Transforms the result of a future as {@code thenApply} does, but runs the function as a registered step. */
     public <T, R> CompletableFuture<R> map(CompletableFuture<T> future, Function<T, R> function) {
         CompletableFuture<R> mapped = new CompletableFuture<>();
         whenDone(
@@ -125,12 +136,15 @@ public final class Scheduler implements AutoCloseable {
         return mapped;
     }
 
-    /** A handler of errors that ends a chain by failing its outcome, as unknown. */
+    /** Returns an error handler that fails the given future with an unknown outcome. */
     public static Consumer<Throwable> failing(CompletableFuture<?> outcome) {
         return thrown -> outcome.completeExceptionally(RaftException.of(thrown));
     }
 
-    /** A copy of a future that must end, to which the application may add callbacks that block. */
+    /**
+     * Returns a copy of a future to which the application may add blocking callbacks. The given future must complete
+     * eventually.
+     */
     public <T> CompletableFuture<T> forApplication(CompletableFuture<T> future) {
         ApplicationFuture<T> copy = new ApplicationFuture<>(callbacks());
         whenDone(future, () -> copy.publish(future));
@@ -138,10 +152,10 @@ public final class Scheduler implements AutoCloseable {
     }
 
     /**
-     * The same for a value that somebody must release.
+     * Returns a copy of a future for the application, where the value is a resource that must be released.
      *
-     * @param onUndelivered runs if the copy ends without the value: the future has failed, or the application has cancelled or
-     *     completed the copy first. It must do no harm twice.
+     * @param onUndelivered runs if the copy completes without the value, because the future failed or the application
+     *     canceled or completed the copy first; must be idempotent
      */
     public <T> CompletableFuture<T> forApplication(CompletableFuture<T> future, Runnable onUndelivered) {
         ApplicationFuture<T> copy = new ApplicationFuture<>(callbacks());
@@ -168,7 +182,7 @@ public final class Scheduler implements AutoCloseable {
             }
             arrange.run();
         } catch (RuntimeException | Error thrown) {
-            // The caller learns that there is no next step.
+            // Unless the step has already begun, unregister it and tell the caller that it will not run.
             if (step.maybeBegin()) {
                 forget(step);
                 throw thrown;
@@ -197,7 +211,7 @@ public final class Scheduler implements AutoCloseable {
             }
         }
         if (found != null) {
-            // The worker logs this, and a simulation fails.
+            // Throw, so that the worker logs the error and a simulation fails.
             throw new IllegalStateException("a step of the store has failed", found);
         }
     }
@@ -211,7 +225,10 @@ public final class Scheduler implements AutoCloseable {
         world.threads().await(future);
     }
 
-    /** Waits for a future that is certain to end, and keeps an interrupt for later. Throws what it has failed with. */
+    /**
+     * Waits uninterruptibly for a future that is certain to complete, and then restores the interrupt flag. Rethrows
+     * the future's failure.
+     */
     public <T> T join(CompletableFuture<T> future) {
         boolean interrupted = false;
         while (!future.isDone()) {
@@ -247,13 +264,13 @@ public final class Scheduler implements AutoCloseable {
         }
     }
 
-    /** A step that runs at most once. Its own methods allocate nothing. */
+    /** A registered step, which runs at most once. The methods of this class allocate no memory. */
     private abstract class Step extends IntrusiveList.Link<Step> {
         final @Nullable TracedCall call = TracedCall.current();
         private final Consumer<Throwable> onError;
         private boolean begun;
 
-        /** What the step has thrown. */
+        /** The exception that the step or its error handler threw, or null. */
         volatile @Nullable Throwable thrown;
 
         Step(Consumer<Throwable> onError) {
@@ -317,7 +334,7 @@ public final class Scheduler implements AutoCloseable {
         private final BiConsumer<T, @Nullable Throwable> action;
         private final @Nullable Long deadlineNanos;
 
-        /** Confined to the timer. */
+        /** The number of sweeps since the deadline passed. Used only on the timer thread. */
         private int overdueSweeps;
 
         Dependent(

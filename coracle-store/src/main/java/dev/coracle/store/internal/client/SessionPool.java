@@ -12,14 +12,17 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Client sessions, opened as they are needed, in which any number of commands are applied once each. Thread-safe. */
+/** A pool of client sessions, opened on demand, which ensure that each command is applied at most once. Thread-safe. */
 final class SessionPool {
-    /** How far apart the numbers of a session's pending commands may be. */
+    /** The maximum distance between the sequence numbers of a session's pending commands. */
     private static final int WINDOW = 256;
 
     private static final int MAX_SESSIONS = 64;
 
-    /** A session takes a window of commands, and then more when all of those have ended. Guarded by the pool. */
+    /**
+     * A pooled session. It accepts {@link #WINDOW} commands, and accepts more only after all of them have completed.
+     * Guarded by the pool.
+     */
     private static final class Slot {
         final CompletableFuture<ClientSession<Request, Reply>> session;
         int taken;
@@ -41,7 +44,11 @@ final class SessionPool {
         this.openTimeout = openTimeout;
     }
 
-    /** @param timeLeft gives the timeout when the session is open */
+    /**
+     * Proposes a command in a session that has capacity, and opens a new session if necessary.
+     *
+     * @param timeLeft supplies the command's timeout once the session is open
+     */
     CompletableFuture<Reply> propose(Request.Command command, Supplier<Duration> timeLeft) {
         CompletableFuture<Reply> reply = new CompletableFuture<>();
         Slot slot = take();
@@ -51,7 +58,7 @@ final class SessionPool {
                     "all " + MAX_SESSIONS + " sessions have writes pending; wait for some to end"));
         }
         try {
-            // After an error, the session's window may never move again.
+            // Drop the session after an error, because its window may never advance again.
             Consumer<Throwable> onError = thrown -> {
                 drop(slot);
                 reply.completeExceptionally(thrown);
@@ -92,7 +99,10 @@ final class SessionPool {
         reply.completeExceptionally(failure);
     }
 
-    /** Whatever became of the session, the command was not sent. */
+    /**
+     * Converts a failure to open a session. The command was never sent, so an unknown outcome becomes a retryable
+     * failure.
+     */
     private static RaftException notSent(RaftException failure) {
         return failure.certainty() == RaftException.Certainty.UNKNOWN
                 ? Failures.retryable(failure.kind(), "no session could be opened: " + failure.getMessage())
@@ -128,7 +138,7 @@ final class SessionPool {
         slots.remove(slot);
     }
 
-    /** Closes the open sessions that are idle. The cluster drops the others when it needs their room. */
+    /** Closes the idle sessions. The cluster evicts the others when its session table is full. */
     synchronized CompletableFuture<?> close() {
         return CompletableFuture.allOf(slots.stream()
                 .filter(slot -> slot.pending == 0)

@@ -6,12 +6,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call of the application that is observed. It may take several requests on several threads, so it is the <em>current</em> call
- * of each thread that works for it, and {@link Scheduler} passes it from step to step. The member or client reports the leaders and
- * retries of its requests to the current call. The store's own work, such as renewing a lease, thus starts no traces.
+ * The trace of one application call, which may involve several requests and threads. It is the <em>current</em> call of
+ * each thread that works on it, and {@link Scheduler} passes it from step to step. The member or client reports each
+ * request's leaders and retries to the current call, so background work such as lease renewal starts no traces.
  */
 public final class TracedCall {
-    /** The observer of the store's member or client. */
+    /** The observer to install in the store's member or client. It adds each request to the current call's trace. */
     public static final RequestObserver REQUESTS = (kind, group) -> {
         TracedCall call = current();
         return call == null ? null : call.newPart();
@@ -19,12 +19,12 @@ public final class TracedCall {
 
     private static final ThreadLocal<@Nullable TracedCall> CURRENT = new ThreadLocal<>();
 
-    /** Spares the threads that variable until a call has been observed. */
+    /** Whether any call has been traced yet. Until then, threads skip the thread-local lookup. */
     private static volatile boolean inUse;
 
     private final RequestObserver.Trace trace;
 
-    /** The outcome of a request that has failed, until the next one begins. */
+    /** The outcome of the last failed request, which is reported as a retry when the next request starts. */
     private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
 
     private volatile boolean ended;
@@ -33,13 +33,13 @@ public final class TracedCall {
         this.trace = trace;
     }
 
-    /** The call for which this thread works, unless it has ended. */
+    /** Returns this thread's current call, or null if there is none or it has ended. */
     public static @Nullable TracedCall current() {
         TracedCall call = inUse ? CURRENT.get() : null;
         return call == null || call.ended ? null : call;
     }
 
-    /** Makes a call the current one, and returns the former. */
+    /** Sets this thread's current call, and returns the previous one. */
     static @Nullable TracedCall swap(@Nullable TracedCall call) {
         if (!inUse) {
             if (call == null) {
@@ -52,7 +52,7 @@ public final class TracedCall {
         return former;
     }
 
-    /** Does some work for a call, or for none. */
+    /** Runs the supplier with the given call, which may be null, as this thread's current call. */
     public static <T> T within(@Nullable TracedCall call, Supplier<T> work) {
         TracedCall former = swap(call);
         try {

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The open watches of a process. Each is a cursor, which asks for its next events when its listener is done. If a step throws, the
- * watch ends, so it never has a gap. Thread-safe.
+ * Manages the open watches of a process. Each watch long-polls for its next events after its listener has handled the
+ * previous ones. A watch ends if a step throws, so it never skips events. Thread-safe.
  */
 public final class Watches {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -41,14 +41,17 @@ public final class Watches {
         listeners = new ListenerExecutor(callbacks);
     }
 
-    /** Reports the events from a revision on, one revision a call. */
+    /** Starts a watch that delivers all events from the given revision on, with one listener call per revision. */
     public Watch follow(Span span, long fromRevision, Consumer<List<Event>> onEvents) {
         Subscription watch = new Subscription(span, null, onEvents);
         watch.begin(() -> watch.poll(new Request.Cursor(0, fromRevision, 0)));
         return watch;
     }
 
-    /** Reports the content and then its events, and the content again whenever events were missed. */
+    /**
+     * Starts a watch that delivers the current content of the key range, and then its events. If events were lost to
+     * compaction, it delivers the content again.
+     */
     public Watch mirror(Span span, Consumer<List<KeyValue>> onContent, Consumer<List<Event>> onEvents) {
         Subscription watch = new Subscription(span, onContent, onEvents);
         watch.begin(() -> watch.load(onContent));
@@ -65,18 +68,24 @@ public final class Watches {
         private final Consumer<List<Event>> onEvents;
         private final CompletableFuture<Watch> ended = new CompletableFuture<>();
 
-        /** Completes with true when the watch fails or is closed. Unlike failing {@link #ended}, that takes no memory. */
+        /**
+         * Completes with true when the watch fails or is closed. Unlike failing {@link #ended}, this allocates no
+         * memory.
+         */
         private final CompletableFuture<Boolean> over = new CompletableFuture<>();
 
         private volatile @Nullable Throwable endedBy;
 
-        /** The latest poll. */
+        /** The most recent long poll, which is canceled when the watch ends. */
         private volatile @Nullable CompletableFuture<Reply> polled;
 
-        /** What {@link #ended()} has returned last. Guarded by this. */
+        /** The future that {@link #ended()} returned last. Guarded by {@code this}. */
         private @Nullable CompletableFuture<Watch> shown;
 
-        /** The events of a revision whose end has not arrived. Used by one request's callback after the other. */
+        /**
+         * The events of a revision that has been only partly received. No locking is needed, because the polls run one
+         * at a time.
+         */
         private final List<Event> incomplete = new ArrayList<>();
 
         Subscription(Span span, @Nullable Consumer<List<KeyValue>> onContent, Consumer<List<Event>> onEvents) {
@@ -134,7 +143,7 @@ public final class Watches {
             }
         }
 
-        /** Makes a request, and passes its result on, on a thread that may run the listener. */
+        /** Sends a request, and passes its result to {@code next} on a listener thread. */
         private <T> void step(Supplier<CompletableFuture<T>> request, Runnable again, Consumer<T> next) {
             if (over.isDone()) {
                 return;
@@ -189,7 +198,7 @@ public final class Watches {
 
         @Override
         public synchronized CompletableFuture<Watch> ended() {
-            // Each copy takes memory until the watch ends, so a new one is made only if the last is done.
+            // Reuse the copy unless it is done, because each copy stays in memory until the watch ends.
             if (shown == null || shown.isDone()) {
                 shown = scheduler.forApplication(ended);
             }

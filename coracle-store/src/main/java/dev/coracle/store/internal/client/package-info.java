@@ -1,4 +1,7 @@
-/** What every process has, member or not: the way to the cluster, sessions, retries and watches. */
+/**
+ * The client side of the store, used by members and remote clients alike: cluster access, sessions, retries and
+ * watches.
+ */
 @NullMarked
 package dev.coracle.store.internal.client;
 

@@ -11,11 +11,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An asynchronous call that goes on with the application's code after a request, such as a codec. That code may block or throw,
- * so it runs on the threads of callbacks, and what it throws fails the call as it is.
+ * An asynchronous call that runs application code, such as a codec, after a request completes. That code may block or
+ * throw, so it runs on the callback executor, and its exceptions fail the call unwrapped.
  */
 final class Continuation<R> {
-    /** What the application gets. Once it is done, no further step begins. */
+    /** The future that is returned to the application. No further step starts after it has completed. */
     final ApplicationFuture<R> result;
 
     private final Scheduler scheduler;
@@ -26,13 +26,16 @@ final class Continuation<R> {
         result = new ApplicationFuture<>(scheduler.callbacks());
     }
 
-    /** Ends the call with what a function makes of a request's answer. */
+    /** Completes the call with the result of applying a function to a request's response. */
     <T> CompletableFuture<R> endWith(CompletableFuture<T> request, Function<T, R> function) {
         after(request, answer -> result.complete(function.apply(answer)));
         return result;
     }
 
-    /** Runs a step that completes the result or arranges the next step, unless the request fails. */
+    /**
+     * Runs a step after a request succeeds, or fails the call if the request fails. The step must complete the result
+     * or schedule another step.
+     */
     <T> void after(CompletableFuture<T> request, Consumer<T> step) {
         scheduler.whenDone(
                 request,
@@ -46,7 +49,7 @@ final class Continuation<R> {
                 thrown -> result.publish(CompletableFuture.failedFuture(RaftException.of(thrown))));
     }
 
-    /** Makes a request as a part of this call. */
+    /** Sends a request as part of this call's trace. */
     <T> CompletableFuture<T> send(Supplier<CompletableFuture<T>> request) {
         return TracedCall.within(traced, request);
     }

@@ -36,7 +36,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Assembles a {@link Store} on a member or a client, and closes its parts in order. */
+/**
+ * Implements {@link Store} on top of a member or a client. Creates the store's components, and closes them in order.
+ */
 public final class DefaultStore implements Store {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
@@ -51,10 +53,13 @@ public final class DefaultStore implements Store {
     private final LockDirectory directory;
     private final AtomicBoolean closing = new AtomicBoolean();
 
-    /** Completes when the cluster has confirmed the end of the lease and the sessions, or has had its time for that. */
+    /**
+     * Completes during {@code close} when the cluster has confirmed the end of the lease and the sessions, or after
+     * {@link #CLOSE_TIMEOUT}.
+     */
     private final CompletableFuture<Boolean> signedOff = new CompletableFuture<>();
 
-    /** A store without a name, in a cluster that checks no roles. */
+    /** Creates a store with no process name, no role check and no tracing. */
     public DefaultStore(Cluster cluster, World world, Duration leaseTtl, Duration requestTimeout) {
         this(
                 cluster,
@@ -66,7 +71,11 @@ public final class DefaultStore implements Store {
                 null);
     }
 
-    /** @param roleCheck fails unless the members let this process administer the cluster */
+    /**
+     * Creates a store on top of a member or a client.
+     *
+     * @param roleCheck returns a future that fails unless this process is allowed to administer the cluster
+     */
     public DefaultStore(
             Cluster cluster,
             World world,
@@ -86,12 +95,12 @@ public final class DefaultStore implements Store {
         directory = new QueueDirectory(ClusterKeys.forDirectory(requests, watches), roleCheck, scheduler, keeper);
     }
 
-    /** The member or the client below this store. */
+    /** Returns the member or client through which this store reaches the cluster. */
     public Cluster cluster() {
         return cluster;
     }
 
-    /** The requests of this store, for other front ends to it. */
+    /** Returns this store's request sender, for use by other APIs on top of the same store. */
     public Requests requests() {
         return requests;
     }
@@ -141,7 +150,7 @@ public final class DefaultStore implements Store {
         return directory;
     }
 
-    /** Ends this process's holds whose keys are gone now, without waiting for the next check. */
+    /** Checks this process's lock holds immediately, and ends those whose keys have been deleted. */
     public CompletableFuture<?> checkHolds() {
         return keeper.checkHolds();
     }

@@ -11,7 +11,7 @@ import dev.coracle.store.internal.model.Names;
 import dev.coracle.store.internal.model.Numbers;
 import java.util.concurrent.CompletableFuture;
 
-/** The implementation of {@link Counter}. */
+/** Implements {@link Counter} as a single key of the store. */
 final class KeyCounter implements Counter {
     private final ByteString key;
     private final Keys keys;

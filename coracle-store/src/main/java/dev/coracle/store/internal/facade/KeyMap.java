@@ -31,7 +31,7 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The implementation of {@link StoreMap}. */
+/** Implements {@link StoreMap} with one key per entry, under a common prefix. */
 final class KeyMap<V> implements StoreMap<V> {
     private final ByteString prefix;
     private final Codec<V> values;
@@ -148,10 +148,13 @@ final class KeyMap<V> implements StoreMap<V> {
         };
     }
 
-    /** What to do about a key's value, if anything, and what the call returns then. */
+    /**
+     * The result of an update function: the operation to apply, or null for none, and the value to return to the
+     * caller.
+     */
     private record Decision<R>(@Nullable Op change, R result) {}
 
-    /** Reads, decides and writes, until no other change has come between. */
+    /** Updates a key by read-modify-write, and retries until no concurrent change interferes or the timeout expires. */
     private <R> R update(String key, Function<Optional<V>, Decision<R>> decide) {
         for (long startNanos = scheduler.nanoTime(); ; requireTimeLeft(key, startNanos)) {
             Result.Get old = scheduler.join(read(key));
@@ -164,7 +167,7 @@ final class KeyMap<V> implements StoreMap<V> {
 
     private <R> CompletableFuture<R> updateAsync(String key, Function<Optional<V>, Decision<R>> decide) {
 
-        // One trace for all requests, since only the first is made on the caller's thread.
+        // Use one trace for all requests, since only the first is sent on the caller's thread.
         return traces.of(RequestObserver.Kind.COMMAND, () -> {
             Continuation<R> call = new Continuation<>(scheduler);
             tryUpdate(key, decide, scheduler.nanoTime(), call);
@@ -245,7 +248,7 @@ final class KeyMap<V> implements StoreMap<V> {
     @Override
     public Watch watch(Listener<V> listener) {
         Objects.requireNonNull(listener, "listener");
-        // The listener may close the watch between the events of one revision.
+        // Check for the end before each event, because the listener may close the watch in the middle of a revision.
         AtomicReference<Future<?>> ended = new AtomicReference<>(new CompletableFuture<>());
         Watch watch = watches.mirror(Span.prefix(prefix), entries -> listener.onContent(mapOf(entries)), events -> {
             for (Event event : events) {

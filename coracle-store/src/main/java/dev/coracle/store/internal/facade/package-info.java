@@ -1,4 +1,4 @@
-/** The assembled store, and the structures that are only a few requests each. */
+/** The implementation of {@code Store}, and of its maps and counters. */
 @NullMarked
 package dev.coracle.store.internal.facade;
 

@@ -20,25 +20,31 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call that wants a lock or a permit. It queues a {@link Claim}, waits for its turn, and begins again if the claim is lost. If a step
- * throws, the call fails and its claim is withdrawn.
+ * One call to acquire a lock or a permit. It adds a {@link Claim} to the queue, waits until the claim is first, and
+ * starts over if the claim is lost. If a step throws, the call fails and its claim is withdrawn.
  */
 final class Acquisition {
-    /** For a call that waits for ever. */
+    /** The timeout of a call that waits indefinitely. */
     static final long FOREVER = Long.MAX_VALUE;
 
     private static final long FIRST_ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** The timer keeps this object in memory, so it waits for a distant deadline in steps, which double from this one on. */
+    /**
+     * The first interval between deadline checks; later ones double. A single timer task for a distant deadline would
+     * keep a finished acquisition in memory.
+     */
     private static final long FIRST_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A first attempt reads the lock, creates the lease and places its key, and each of these gets the request timeout. */
+    /**
+     * The number of requests in a process's first attempt: reading the lock, creating the lease and putting the key.
+     * Each gets the full request timeout.
+     */
     private static final int FIRST_REQUESTS = 3;
 
-    /** The claim that holds, with the create revision of its key. */
+    /** A successful acquisition: the claim, and the create revision of its key as the fencing token. */
     record Won(Claim claim, long token) {}
 
-    /** Empty if the call has given up. Completing it from outside gives up, too. */
+    /** The result of the call, which is empty if it timed out. Completing this future externally aborts the call. */
     final CompletableFuture<Optional<Won>> outcome = new CompletableFuture<>();
 
     private final Admission admission;
@@ -47,10 +53,13 @@ final class Acquisition {
     private final long timeoutNanos;
     private final long startNanos;
 
-    /** The first attempts of a process get more time, since they also connect and load classes. */
+    /**
+     * Whether the cluster has not yet responded to any acquisition of this process. Such attempts get more time, since
+     * they also connect and load classes.
+     */
     private final boolean isFirstContact;
 
-    /** Until when after the start the cluster may take for its first answer, however short the timeout is. */
+    /** How long after the start to wait for the cluster's first response, even if the caller's timeout is shorter. */
     private volatile long firstAnswerNanos;
 
     private final LeaseKeeper keeper;
@@ -60,7 +69,10 @@ final class Acquisition {
     private final Claims claims;
     private final Consumer<Throwable> onError = Scheduler.failing(outcome);
 
-    /** Written before {@link #outcome} is read, and read after that is completed, so that one side withdraws it. */
+    /**
+     * The claim in the queue, or null. It is set before {@link #outcome} is checked, and read after the outcome
+     * completes, so that one of two racing threads always withdraws it.
+     */
     private final AtomicReference<@Nullable Claim> current = new AtomicReference<>();
 
     private volatile boolean answered;
@@ -121,7 +133,7 @@ final class Acquisition {
         }
     }
 
-    /** Returns whether the call has ended. */
+    /** Ends the call if its timeout has expired, and returns whether the call has ended. */
     private boolean maybeGiveUp() {
         if (scheduler.nanoTime() - startNanos >= (answered ? timeoutNanos : Math.max(timeoutNanos, firstAnswerNanos))) {
             if (!answered && !outcome.isDone()) {
@@ -224,7 +236,7 @@ final class Acquisition {
     /** Waits until the claim is the oldest one of this process in the queue. */
     private void awaitOlderOnes(Claim claim, long createRevision) {
         Runnable leave = () -> localQueues.leave(rivals, createRevision);
-        // Arranged before it joins, so that no error can leave it there, in the way of the others.
+        // Register the cleanup before joining, so that an error cannot leave this waiter blocking the local queue.
         scheduler.whenDone(claim.lost, leave);
         CompletableFuture<Boolean> oldest = localQueues.join(rivals, createRevision);
         if (claim.lost.isDone()) {
@@ -235,14 +247,15 @@ final class Acquisition {
     }
 
     private void awaitTurn(Claim claim, long createRevision) {
-        // The loss of the lease is reported to each of its claims, which then begins again.
+        // If the lease is lost, each of its claims is notified and starts over, so there is nothing to do here.
         if (!isCurrent(claim) || !claim.lease.isValid()) {
             return;
         }
         CompletableFuture<Reply> poll =
                 requests.polls().poll(new Request.AwaitTurn(rivals, claim.waitingKey, createRevision));
         if (poll.isDone()) {
-            // On a stack of its own, since a whole queue may end at once, each waiter waking the next.
+            // Continue in a new task to avoid deep recursion: a whole queue may finish together, each waiter waking the
+            // next.
             later(() -> takeTurn(claim, createRevision, poll));
         } else {
             takeTurn(claim, createRevision, poll);
@@ -256,7 +269,7 @@ final class Acquisition {
                     if (failure != null) {
                         retryOrFail(failure, () -> awaitTurn(claim, createRevision));
                     } else if (turn == Reply.Turn.FIRST) {
-                        // The first waiter of a semaphore has no group yet.
+                        // Do not wake others for a semaphore's first waiter, which has not admitted any of them yet.
                         leaveQueue(claim, createRevision, !claim.movesKey());
                     } else if (turn == Reply.Turn.GONE && claim.movesKey()) {
                         leaveQueue(claim, createRevision, true);
@@ -269,7 +282,11 @@ final class Acquisition {
                 onError);
     }
 
-    /** @param inGroup whether the turn of other waiters may have come with this one */
+    /**
+     * Admits the claim and removes it from the local queue.
+     *
+     * @param inGroup whether other waiters may have become eligible together with this one
+     */
     private void leaveQueue(Claim claim, long createRevision, boolean inGroup) {
         admit(claim, createRevision, false);
         if (inGroup && admission.admitsGroups() && localQueues.isNextAsleep(rivals, createRevision)) {
@@ -278,7 +295,10 @@ final class Acquisition {
         localQueues.leave(rivals, createRevision);
     }
 
-    /** Lets all waiters of this process ask at once that are older than every rival. If this fails, they ask one by one. */
+    /**
+     * Wakes all local waiters that are older than every conflicting key, so that they poll concurrently. If the read
+     * fails, they poll one after another.
+     */
     private void wakeGroup() {
         scheduler.whenDone(
                 requests.ask(new Request.Read(Op.all(QueueKeys.oldest(rivals, 1)))),
@@ -321,7 +341,7 @@ final class Acquisition {
     }
 
     private void win(Claim claim, long token) {
-        // Made first, so that nothing can fail while the claim has no owner.
+        // Allocate first, so that nothing can fail while the claim has no owner.
         Optional<Won> won = Optional.of(new Won(claim, token));
         if (!claim.lease.isValid()) {
             beginAgain(claim);

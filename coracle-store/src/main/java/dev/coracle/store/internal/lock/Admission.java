@@ -8,42 +8,44 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Where the keys of a lock or a semaphore lie, and when a waiter becomes a holder. A claim enters with a key among the {@link
- * #waiters}. Unless it is free to go on, it waits until no key among the {@link #rivals} is older. Then it is admitted.
+ * Defines the key layout of a lock or a semaphore, and the rule by which a waiter becomes a holder. A claim puts its
+ * key in {@link #waiters}. Unless the lock is free, it waits until {@link #rivals} has no older key, and is then
+ * admitted.
  */
 interface Admission {
-    /** The prefix of the keys of those that hold. */
+    /** Returns the key range of the holders. */
     Span holders();
 
-    /** The prefix of the keys of those that wait. */
+    /** Returns the key range of the waiters. */
     Span waiters();
 
-    /** The keys that a waiter queues behind. */
+    /** Returns the range of the conflicting keys, behind which a waiter queues. */
     Span rivals();
 
-    /** Whether several waiters can have their turn at once. */
+    /** Returns whether several waiters can be admitted together, as readers can. */
     boolean admitsGroups();
 
-    /** Whether a call that will not wait should enter at all. */
+    /** Checks whether the lock may be free, so that it is worthwhile for a call with a zero timeout to put its key. */
     CompletableFuture<Boolean> mayBeFree();
 
     /**
-     * The transaction that puts a claim's key if it succeeds.
+     * Returns the transaction that puts a claim's key if its conditions hold.
      *
-     * @param waits whether the caller would wait for others
+     * @param waits whether the caller is willing to wait for other holders
      */
     Op.Txn entry(Op.Put put, boolean waits);
 
     /**
-     * Whether the result of {@link #entry} shows that nobody is in the way.
+     * Returns whether the result of {@link #entry} shows that the claim can be admitted without waiting.
      *
-     * @throws StoreException if it shows that the claim can never be admitted
+     * @throws StoreException if the result shows that the claim can never be admitted
      */
     boolean isFree(Result.Txn entered);
 
     /**
-     * Gives the token of a claim that is free, has had its turn, or whose waiting key another has exchanged; empty if it has lost
-     * its place. May be repeated after a failure.
+     * Turns a claim into a holder, and returns its fencing token, or empty if the claim has lost its place. Called when
+     * the lock is free, the claim is first, or another waiter has exchanged its waiting key. May be retried after a
+     * failure.
      */
     CompletableFuture<OptionalLong> admit(Claim claim, long createRevision, boolean free);
 }

@@ -20,19 +20,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One key in the queue of a lock, from its put to its deletion. The key must not outlive the claim while the lease is renewed:
- * it would block the lock for as long as the process lives.
+ * One key in a lock's queue, from its creation to its deletion. The key must be deleted when the claim ends, or the
+ * lease abandoned; otherwise the key would block the lock for as long as the process lives.
  */
 final class Claim {
     final ProcessLease lease;
 
-    /** The key while the claim holds. */
+    /** The claim's key while it holds the lock. */
     final ByteString key;
 
-    /** The key while it waits. Only a semaphore has another one than {@link #key}. */
+    /** The claim's key while it waits. It differs from {@link #key} only for a semaphore. */
     final ByteString waitingKey;
 
-    /** Completes with the reason when the claim has lost its place: when the lease is abandoned, or at the end of a withdrawal. */
+    /**
+     * Completes with the reason when the claim loses its place in the queue, because its lease was abandoned or the
+     * claim was withdrawn.
+     */
     final CompletableFuture<String> lost = new CompletableFuture<>();
 
     private final Requests requests;
@@ -40,13 +43,13 @@ final class Claim {
     private final Throttle puts;
     private final Throttle deletes;
 
-    /** Whether the key was put. Completes once a put can no longer arrive, or the lease is abandoned. */
+    /** Completes with whether the key was put, once a delayed put can no longer arrive or the lease is abandoned. */
     private final CompletableFuture<Boolean> placed = new CompletableFuture<>();
 
     private final CompletableFuture<Boolean> withdrawn = new CompletableFuture<>();
     private final AtomicBoolean withdrawing = new AtomicBoolean();
 
-    /** Whether an earlier deletion may have removed the key. */
+    /** Whether a deletion has been attempted before, and may therefore have removed the key already. */
     private volatile boolean triedDeletion;
 
     private volatile boolean foundDeleted;
@@ -67,17 +70,17 @@ final class Claim {
         scheduler = requests.scheduler();
     }
 
-    /** Whether it exchanges its key to become a holder. */
+    /** Returns whether the claim exchanges its waiting key for another key when it becomes a holder. */
     boolean movesKey() {
         return !key.equals(waitingKey);
     }
 
-    /** Whether the withdrawal has shown that somebody else had removed the key. */
+    /** Returns whether the withdrawal found that somebody else had already deleted the key. */
     boolean wasFoundDeleted() {
         return foundDeleted;
     }
 
-    /** Runs the transaction that puts the key if it succeeds. Its session repeats it for as long as the lease can last. */
+    /** Runs the transaction that puts the claim's key. The session retries it for up to the lease's TTL. */
     CompletableFuture<Result.Txn> place(Op.Txn txn, Duration ttl) {
         try {
             CompletableFuture<Result.Txn> result = new CompletableFuture<>();
@@ -107,7 +110,7 @@ final class Claim {
             return;
         }
         if (Failures.isUnknown(failure)) {
-            // The put could still arrive after any deletion.
+            // Abandon the lease, because the put could still arrive after any attempt to delete the key.
             lease.abandon("the outcome of another attempt on its lease is unknown");
         } else if (Failures.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {
             lease.abandon(ProcessLease.ENDED);
@@ -116,7 +119,10 @@ final class Claim {
         result.completeExceptionally(failure);
     }
 
-    /** Deletes the key. Completes when that is confirmed, or left to the end of the lease. */
+    /**
+     * Deletes the claim's key. The future completes when the deletion is confirmed, or when the key is left to expire
+     * with the lease.
+     */
     CompletableFuture<Boolean> withdraw() {
         if (withdrawing.compareAndSet(false, true)) {
             try {
@@ -130,19 +136,22 @@ final class Claim {
         return withdrawn;
     }
 
-    /** The same for a claim that holds, as a call of the application. */
+    /** Withdraws a claim that holds its lock, and traces that as an unlock call of the application. */
     CompletableFuture<Boolean> release() {
         try {
             return requests.traces().areOn() && !withdrawing.get()
                     ? requests.traces().of(RequestObserver.Kind.UNLOCK, this::withdraw)
                     : withdrawn;
         } finally {
-            // Also if tracing has run out of memory.
+            // Withdraw even if tracing has run out of memory.
             var unused = withdraw();
         }
     }
 
-    /** No other claim ever has this key, so deleting does no harm twice. The session makes it follow a change of leader. */
+    /**
+     * Deletes the claim's keys. Retries are safe, because no other claim ever has the same keys. The session resends
+     * the command if the leader changes.
+     */
     private void delete() {
         if (!placed.join()) {
             finish();
@@ -157,7 +166,8 @@ final class Claim {
         scheduler.whenDone(
                 deletes.send(() -> requests.once(new Request.Write(Op.all(both)), requests.timeout())),
                 (reply, failure) -> {
-                    // A lease that is no longer valid may have ended after the withdrawal began.
+                    // Require a valid lease: an invalid one may have expired, deleting the key, after the withdrawal
+                    // began.
                     foundDeleted |= failure == null && firstTry && deletedNothing((Reply.Ran) reply) && lease.isValid();
                     if (failure == null || !lease.isValid()) {
                         finish();

@@ -4,13 +4,13 @@ import com.google.protobuf.ByteString;
 import dev.coracle.store.internal.client.Requests;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Makes the claims of one process, each with keys that no other claim ever has. Thread-safe. */
+/** Creates the claims of one process, and gives each of them unique keys. Thread-safe. */
 final class Claims {
 
     private final Requests requests;
     private final AtomicLong numbers = new AtomicLong();
 
-    // Two, so that a release never waits behind a crowd that arrives.
+    // Separate throttles, so that a release never waits behind a burst of new acquisitions.
     private final Throttle puts;
     private final Throttle deletes;
 
@@ -32,7 +32,7 @@ final class Claims {
         return everAnswered;
     }
 
-    /** An attempt has learned whether its lock is free. */
+    /** Records that the cluster has responded to an acquisition of this process. */
     void onAnswer() {
         everAnswered = true;
     }

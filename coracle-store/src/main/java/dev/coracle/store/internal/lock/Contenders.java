@@ -17,11 +17,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out who is behind the keys of locks. It serves one call, and reads each process's keys once. Thread-safe. */
+/**
+ * Looks up the processes that own the keys of locks, to describe holders and waiters. An instance serves one call, and
+ * reads each process's keys only once. Thread-safe.
+ */
 final class Contenders {
     private static final int MAX_TEXT_CHARS = 200;
 
-    /** More than the times of a group take. Any client can write longer values. */
+    /**
+     * The length at which values are truncated. A value of {@link ProcessKeys} is always shorter, but any client can
+     * write longer ones.
+     */
     private static final int MAX_VALUE_BYTES = 16 << 10;
 
     private final Keys keys;
@@ -73,7 +79,10 @@ final class Contenders {
                         .thenApply(times -> times.map(text -> ProcessKeys.since(text, token)));
     }
 
-    /** ShedLock's value begins with the host. Its lease is never renewed, but each put makes a new one. */
+    /**
+     * Describes the holder of a ShedLock key. The value begins with the host name. The lease is never renewed, and each
+     * put creates a new one, so its age gives the start time of a key that was put once.
+     */
     private CompletableFuture<Contender> task(KeyValue entry) {
         CompletableFuture<Optional<Instant>> since = entry.version() > 1
                 ? CompletableFuture.completedFuture(Optional.empty())

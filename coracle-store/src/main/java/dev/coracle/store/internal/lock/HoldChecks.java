@@ -14,23 +14,27 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads the keys of a lease's holds every quarter of its TTL, and ends the holds whose keys are gone. The reads are linearizable
- * and begin after the hold, so a key that they miss was deleted. Waiters learn the same when they ask for their turn.
+ * Verifies that a lease's lock holds still exist. It reads their keys every quarter of the TTL, and ends the holds
+ * whose keys are missing. The reads are linearizable and start after the hold, so a missing key must have been deleted.
+ * Waiters detect deletion through their own polls.
  *
- * <p>A process that learns nothing current would neither notice that it was freed, nor that its turn has come. So the lease is
- * abandoned if no read has succeeded for a TTL while it had claims.
+ * <p>The lease is abandoned if it has claims and no read has succeeded for a whole TTL. Without current reads, the
+ * process would notice neither a forced release nor that a waiter has become first.
  */
 final class HoldChecks {
     static final String GONE = "its key was deleted, for example by an operator";
 
     private static final String UNINFORMED = "this process has learned nothing current from the store for a TTL";
 
-    /** With the name, they fill a transaction. */
+    /** The number of hold keys per read. Together with the process's name key, they fill a transaction. */
     private static final int KEYS_PER_READ = 127;
 
     private static final int READS_AT_ONCE = 8;
 
-    /** A round may wait for a dead leader, so the next one does not wait for it. */
+    /**
+     * The maximum number of concurrent rounds of checks. Rounds overlap, because one may be stuck waiting for a failed
+     * leader.
+     */
     private static final int MAX_ROUNDS = 3;
 
     private final ProcessLease lease;
@@ -40,10 +44,10 @@ final class HoldChecks {
     private final long intervalNanos;
     private final Duration timeout;
 
-    /** When a read has last succeeded, or the lease had no claims. */
+    /** The last time at which a read succeeded or the lease had no claims. */
     private volatile long informedNanos;
 
-    // Confined to the timer.
+    // Used only on the timer thread.
     private final List<CompletableFuture<?>> rounds = new ArrayList<>();
     private long nextNanos;
 
@@ -58,7 +62,7 @@ final class HoldChecks {
         nextNanos = informedNanos + intervalNanos;
     }
 
-    /** Begins a round if one is due, or the last one has failed. */
+    /** Starts a round of checks if one is due or the previous one has failed. */
     void tick() {
         if (!lease.hasClaims()) {
             informedNanos = scheduler.nanoTime();
@@ -74,7 +78,7 @@ final class HoldChecks {
         }
     }
 
-    /** Checks all holds. Any thread may call. */
+    /** Checks all holds of the lease. May be called from any thread. */
     CompletableFuture<?> round() {
         List<ProcessLease.Held> holds = lease.holds();
         CompletableFuture<?>[] lanes = new CompletableFuture<?>[READS_AT_ONCE];
@@ -87,7 +91,7 @@ final class HoldChecks {
     }
 
     private void check(List<ProcessLease.Held> holds, int from, CompletableFuture<Boolean> lane) {
-        // For waiters alone, one read shows that this process would learn of their turns.
+        // If there are only waiters, still send one read, to confirm that this process can get current data.
         if (from >= holds.size() && (from > 0 || !lease.hasClaims())) {
             lane.complete(true);
             return;
@@ -112,7 +116,7 @@ final class HoldChecks {
 
     private void onRead(List<ProcessLease.Held> batch, List<Result> results) {
         boolean named = ((Result.Get) results.get(batch.size())).count() > 0;
-        // A waiter may not have put its key and the name yet.
+        // Report a missing name only if there are holds: a waiter may not have put its key and the name yet.
         if (!named && !batch.isEmpty()) {
             lease.presence.onMissing();
         }
@@ -124,7 +128,7 @@ final class HoldChecks {
                     .isPresent();
             if (!exists) {
                 held.claim().lost.complete(named ? GONE : "its key was deleted, or its lease has ended");
-                // Somebody may have put the key again, where it would block the lock.
+                // Withdraw anyway: somebody may have recreated the key, which would block the lock.
                 var unused = held.claim().withdraw();
             }
         }

@@ -20,19 +20,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gets the lease of a process when it is needed, and renews it while it is used. Renewals use no session, and the timer polls
- * their outcomes, so they depend on no thread that runs the application's code. Thread-safe.
+ * Obtains the process's lease on demand, and renews it while it is in use. Renewals use no session, and the timer polls
+ * their results, so they do not depend on any thread that runs application code. Thread-safe.
  */
 public final class LeaseKeeper {
     private static final int TICKS_PER_TTL = 16;
 
-    /** How soon an unanswered renewal is looked at, and a failed one is repeated. */
+    /** The delay before a pending renewal is checked again, or a failed one is retried. */
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** However long the TTL is, the lease is looked at this often, and an unanswered renewal is followed by another. */
+    /** The maximum interval between checks of the lease, and between unconfirmed renewals, however long the TTL is. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Bounds the number of unanswered renewals. */
+    /** The maximum timeout of a renewal, which limits how many renewals can be pending. */
     private static final Duration MAX_RENEWAL_TIMEOUT = Duration.ofSeconds(30);
 
     private final Requests requests;
@@ -42,7 +42,7 @@ public final class LeaseKeeper {
     private final Duration ttl;
     private final String processName;
 
-    /** The newest lease, or its grant. */
+    /** The most recent lease, whose grant may still be pending. */
     private @Nullable CompletableFuture<ProcessLease> newest;
 
     private boolean closed;
@@ -64,7 +64,7 @@ public final class LeaseKeeper {
         return ttl;
     }
 
-    /** A lease that was valid a moment ago, or a new one. */
+    /** Returns the current lease if it is still valid, and otherwise requests a new one. */
     synchronized CompletableFuture<ProcessLease> lease() {
         if (closed) {
             return CompletableFuture.failedFuture(Failures.stopped());
@@ -73,7 +73,7 @@ public final class LeaseKeeper {
                 || newest.isCompletedExceptionally()
                 || (newest.isDone() && !newest.join().isValid())) {
             long sentNanos = scheduler.nanoTime();
-            // The session makes the grant follow a change of leader.
+            // Use a session, so that the grant is resent if the leader changes.
             newest = scheduler.map(
                     requests.once(new Request.Grant(0, ttl.toMillis()), halfTtlOr(requests.timeout())),
                     reply -> keep((Reply.OfLease) reply, sentNanos));
@@ -104,7 +104,7 @@ public final class LeaseKeeper {
         return holds;
     }
 
-    /** Ends the holds whose keys are gone now, without waiting for the next check. */
+    /** Checks this process's lock holds immediately, and ends those whose keys have been deleted. */
     public CompletableFuture<?> checkHolds() {
         Optional<ProcessLease> lease = granted();
         return lease.isPresent()
@@ -112,7 +112,7 @@ public final class LeaseKeeper {
                 : CompletableFuture.completedFuture(true);
     }
 
-    /** Abandons the lease, and revokes it so that its locks are free at once. */
+    /** Abandons and revokes the lease, so that its locks are released immediately. */
     CompletableFuture<?> close(Duration timeout) {
         CompletableFuture<ProcessLease> last;
         synchronized (this) {
@@ -130,7 +130,9 @@ public final class LeaseKeeper {
 
     private record Renewal(long sentNanos, CompletableFuture<Reply> reply) {}
 
-    /** Renews one lease until its loss is reported. A tick that throws is run again. Confined to the timer. */
+    /**
+     * Renews one lease until it is lost or abandoned. A tick that throws is run again. Used only on the timer thread.
+     */
     private final class Renewals {
         private final ProcessLease lease;
         private final List<Renewal> unanswered = new ArrayList<>();
@@ -155,11 +157,11 @@ public final class LeaseKeeper {
             if (nowNanos - nextNanos >= 0) {
                 unanswered.add(new Renewal(
                         nowNanos, cluster.propose(new Request.Renew(lease.id), halfTtlOr(MAX_RENEWAL_TIMEOUT))));
-                // Unless this one is confirmed, the next follows soon: this one may have gone to a dead leader.
+                // Send another renewal soon unless this one is confirmed, since it may have gone to a failed leader.
                 nextNanos = nowNanos + Math.min(ttl.toNanos() / TICKS_PER_TTL * 3 / 2, MAX_PAUSE_NANOS);
             }
-            // A step of its own, so that no error in it keeps the lease from being renewed. The next tick makes up for
-            // one.
+            // Check the holds in a separate step, so that an error there cannot stop the renewals. The next tick tries
+            // again.
             scheduler.schedule(this::tendHolds, 0, thrown -> {});
             long delayNanos = Math.min(leftNanos, Math.min(ttl.toNanos() / TICKS_PER_TTL, MAX_PAUSE_NANOS));
             scheduler.schedule(this::tick, unanswered.isEmpty() ? delayNanos : Math.min(delayNanos, RETRY_NANOS));
@@ -174,11 +176,12 @@ public final class LeaseKeeper {
 
         private boolean maybeTake(Renewal renewal) {
             if (!renewal.reply.isDone()) {
-                // One that an error in the framework keeps from ending is forgotten.
+                // Forget a renewal that is still pending after a TTL, which an error in the framework can cause.
                 return scheduler.nanoTime() - renewal.sentNanos > ttl.toNanos();
             }
             if (renewal.reply.isCompletedExceptionally()) {
-                // An overloaded leader refuses at once, and has room again after its next commit.
+                // Retry promptly: an overloaded leader refuses immediately, but has capacity again after its next
+                // commit.
                 nextNanos = scheduler.nanoTime();
                 return true;
             }
@@ -186,7 +189,8 @@ public final class LeaseKeeper {
                 lease.confirm(renewal.sentNanos);
                 nextNanos = renewal.sentNanos + ttl.toNanos() / 4;
             } else {
-                // A restored cluster may lack this process's keys, or have some that it had released.
+                // The lease is gone, or the cluster was restored and may lack this process's keys or have released
+                // ones.
                 lease.abandon(ProcessLease.ENDED);
             }
             return true;

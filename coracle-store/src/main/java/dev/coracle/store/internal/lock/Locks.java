@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The locks, elections and semaphores of one process. Thread-safe. */
+/** Creates the locks, elections and semaphores of one process, and counts their holders and waiters. Thread-safe. */
 public final class Locks {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** Longer timeouts count as this one, so that no arithmetic overflows. */
+    /** Longer timeouts are capped at this value, to avoid arithmetic overflow. */
     private static final Duration MAX_TIMEOUT = Duration.ofDays(36_500);
 
     private final Requests requests;
@@ -49,7 +49,7 @@ public final class Locks {
         this.keeper = keeper;
     }
 
-    /** The lock whose keys are below {@code name/}. */
+    /** Returns the lock whose keys have the prefix {@code name/}. */
     public FencedLock lock(String name) {
         return new QueuedLock(exclusive(name), threadHolds);
     }
@@ -59,7 +59,7 @@ public final class Locks {
         return new Contest(new Turns(queue, queue));
     }
 
-    /** The read-write lock of an escaped name. */
+    /** Returns the read-write lock with the given name, which must already be escaped. */
     public FencedReadWriteLock readWriteLock(String name) {
         String prefix = Names.READ_WRITE_LOCKS + name + "/";
         Span all = Span.prefix(Names.utf8("name", prefix));
@@ -72,7 +72,7 @@ public final class Locks {
 
     private record LockPair(FencedLock readLock, FencedLock writeLock) implements FencedReadWriteLock {}
 
-    /** The semaphore of an escaped name. */
+    /** Returns the semaphore with the given name, which must already be escaped. */
     public FencedSemaphore semaphore(String name, int permits) {
         Permits admission = new Permits(name, permits, requests);
         return new QueuedSemaphore(new Contest(admission), admission);
@@ -86,7 +86,7 @@ public final class Locks {
         return new StoreActivity(holders.get(), waiters.get(), lostHolds.get(), status);
     }
 
-    /** Gives up all holds. */
+    /** Releases all holds of this process by revoking its lease. */
     public CompletableFuture<?> close(Duration timeout) {
         return keeper.close(timeout);
     }
@@ -95,7 +95,7 @@ public final class Locks {
         return timeout.isNegative() ? 0 : (timeout.compareTo(MAX_TIMEOUT) > 0 ? MAX_TIMEOUT : timeout).toNanos();
     }
 
-    /** The queue of one name. */
+    /** The queue of one lock, election or semaphore, with methods to join it and wait for a hold. */
     final class Contest {
         /** The prefix of the holders' keys. */
         final Span queue;
@@ -107,7 +107,9 @@ public final class Locks {
             queue = admission.holders();
         }
 
-        /** Waits for the turn of a new key with a value. */
+        /**
+         * Adds a key with the given value to the queue, and blocks until it holds the lock. Returns empty on timeout.
+         */
         Optional<QueuedHold> enter(ByteString value, long timeoutNanos) throws InterruptedException {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
@@ -130,7 +132,10 @@ public final class Locks {
             }
         }
 
-        /** The same, but an interrupt is kept for later. */
+        /**
+         * Blocks until the lock is acquired or the timeout expires. Ignores interrupts, but preserves the interrupt
+         * flag.
+         */
         Optional<QueuedHold> enterUninterruptibly(long timeoutNanos) {
             Acquisition acquisition = newAcquisition(ByteString.EMPTY, timeoutNanos);
             try {
@@ -142,12 +147,15 @@ public final class Locks {
             }
         }
 
-        /** Waits for the turn without a thread, until the application ends the future. */
+        /**
+         * Acquires the lock asynchronously, without a timeout. The application can abort by completing or canceling the
+         * future.
+         */
         CompletableFuture<Hold> enterAsync(ByteString value) {
             return enterAsync(value, Acquisition.FOREVER, Optional::orElseThrow);
         }
 
-        /** The same up to a time. */
+        /** Acquires the lock asynchronously. The future completes with an empty result if the timeout expires. */
         CompletableFuture<Optional<Hold>> enterAsync(ByteString value, Duration timeout) {
             return enterAsync(value, nanosOf(timeout), hold -> hold.map(Hold.class::cast));
         }
@@ -167,7 +175,10 @@ public final class Locks {
             }
         }
 
-        /** Ends a call whose hold the application will never get, however far it has come. It does no harm twice. */
+        /**
+         * Cancels an acquisition whose hold will never reach the application, and releases the hold if it was already
+         * acquired. Idempotent.
+         */
         private void discard(Acquisition acquisition, CompletableFuture<Optional<QueuedHold>> held) {
             acquisition.outcome.cancel(false);
             scheduler.whenDone(held, () -> {
@@ -205,7 +216,7 @@ public final class Locks {
             });
         }
 
-        /** The caller gets an error and no hold, so its key must not stay. */
+        /** Aborts an acquisition after an error. The caller gets no hold, so the claim's key must be deleted. */
         private void abort(Acquisition acquisition) {
             acquisition.outcome.complete(Optional.empty());
             if (!acquisition.outcome.isCompletedExceptionally()

@@ -19,38 +19,47 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * The admission to a semaphore. Waiters queue as for a lock. Only the first of them watches the holders, and when there is room,
- * it exchanges its key for one among them. So a handover takes the same few requests however long the queue is. If several
- * permits are free, it also exchanges the keys of the waiters behind it, who then find themselves among the holders.
+ * The admission rule of a semaphore. Waiters queue as they do for a lock. Only the first waiter watches the holders,
+ * and when a permit is free, it exchanges its waiting key for a holder's key. A handover therefore takes a constant
+ * number of requests, however long the queue is. If several permits are free, the first waiter also exchanges the keys
+ * of the waiters behind it.
  *
- * <p>Invariant: a claim is admitted only if fewer claims than there are permits have entered before it and are still there. That
- * number never rises, so it need not be checked again when the keys are exchanged.
+ * <p>Invariant: a claim is admitted only if the number of older claims that still exist is less than the number of
+ * permits. That number never rises, so it need not be checked again when the keys are exchanged.
  *
- * <p>The number of permits is a part of the keys. Two empty spans then show that all agree on it, whereas a comparison of values
- * would visit the whole queue.
+ * <p>The number of permits is part of each key. Checking that two key ranges are empty then shows that all users agree
+ * on the number, whereas comparing values would scan the whole queue.
  */
 final class Permits implements Admission {
     /**
-     * The value of a waiter's key that others may exchange. Older versions leave it empty, and take a missing key for a lost place.
+     * The value that marks a waiter's key as one that other waiters may exchange. Older versions leave the value empty,
+     * and treat a missing key as a lost place in the queue.
      */
     static final ByteString EXCHANGEABLE = ByteString.copyFromUtf8("1");
 
-    /** How many waiters the first one admits at most, with itself. The next first one goes on. */
+    /**
+     * The maximum number of waiters that the first waiter admits, including itself. The next first waiter admits the
+     * rest.
+     */
     private static final int MAX_GROUP = 256;
 
     private final int permits;
     private final Requests requests;
 
-    /** The keys of this name, with any number of permits. */
+    /** The range of this semaphore's keys, whatever number of permits they specify. */
     private final Span named;
 
-    /** The keys with this number of permits. */
+    /** The range of this semaphore's keys that specify the same number of permits as this instance. */
     private final Span agreeing;
 
     private final Span holders;
     private final Span waiters;
 
-    /** @param name is escaped */
+    /**
+     * Creates the admission rule of a semaphore.
+     *
+     * @param name the semaphore's name, already escaped
+     */
     Permits(String name, int permits, Requests requests) {
         if (permits < 1) {
             throw new IllegalArgumentException("permits: " + permits + " must be at least 1");
@@ -85,8 +94,9 @@ final class Permits implements Admission {
     }
 
     /**
-     * No condition can count keys, so a call that finds no room has to withdraw its key. If such calls entered without looking
-     * first, a stream of them would keep each other from the permits that are free.
+     * Checks whether a permit appears to be free. A transaction cannot count keys in a condition, so a call that finds
+     * no permit must withdraw its key. Without this check, a stream of such short-lived keys would block each other
+     * from free permits.
      */
     @Override
     public CompletableFuture<Boolean> mayBeFree() {
@@ -107,7 +117,7 @@ final class Permits implements Admission {
         return countOf(entered) <= permits;
     }
 
-    /** Asks how many permits have no holder. Blocks. */
+    /** Returns the number of permits that have no holder. Blocks until the cluster responds. */
     int available() {
         Reply reply = requests.scheduler()
                 .join(requests.traces()
@@ -146,7 +156,7 @@ final class Permits implements Admission {
         return Op.get(span).withContent(Op.Get.Content.COUNT);
     }
 
-    /** The result of the {@link #count} with which a transaction ends. */
+    /** Returns the result of the {@link #count} operation at the end of a transaction. */
     private static long countOf(Result.Txn result) {
         return ((Result.Get) result.results().get(result.results().size() - 1)).count();
     }
@@ -162,7 +172,7 @@ final class Permits implements Admission {
         return exchange.token;
     }
 
-    /** The operations that turn a waiter's key into a holder's. */
+    /** Returns the operations that replace a waiter's key with a holder's key. */
     private Op[] exchangeOf(ByteString waitingKey, long lease) {
         ByteString key = holders.key().concat(waitingKey.substring(waiters.key().size()));
         return new Op[] {
@@ -170,7 +180,9 @@ final class Permits implements Admission {
         };
     }
 
-    /** Nothing depends on the outcome: a waiter that stays admits itself when it is the first. */
+    /**
+     * Exchanges another waiter's key. The result is ignored, because a remaining waiter admits itself once it is first.
+     */
     private void admitOther(KeyValue waiter) {
         Op.Txn exchange = Op.when(Compare.createRevision(Span.of(waiter.key()), waiter.createRevision()))
                 .then(exchangeOf(waiter.key(), waiter.lease()));
@@ -183,7 +195,10 @@ final class Permits implements Admission {
 
         private final Claim claim;
 
-        /** Runs only while the waiter's key is there, so it does no harm twice, nor after the claim was withdrawn. */
+        /**
+         * A transaction whose condition is that the waiter's key exists, so it is safe to run twice or after the claim
+         * was withdrawn.
+         */
         private final Op.Txn whileWaiting;
 
         Exchange(Claim claim, long createRevision) {
@@ -201,14 +216,17 @@ final class Permits implements Admission {
                 } else if (room == 1) {
                     take();
                 } else {
-                    // The span has the waiter's own key, so that the question ends when the waiter leaves.
+                    // The range includes the waiter's own key, so that the poll also ends when the waiter leaves.
                     Request.Cursor next = new Request.Cursor(claim.lease.clusterId, result.revision() + 1, 0);
                     step(requests.polls().poll(new Request.AwaitChanges(agreeing, next)), changes -> awaitRoom());
                 }
             });
         }
 
-        /** The list is read apart from the counts, because it visits the whole queue. */
+        /**
+         * Admits this waiter and the next ones, up to the given number. The waiters are listed in a separate read,
+         * because listing scans the whole queue.
+         */
         private void takeWithOthers(long room) {
             Op.Get oldest =
                     Op.get(waiters).sortedBy(Op.Get.Sort.CREATE_REVISION, false).withLimit(room);
@@ -230,7 +248,10 @@ final class Permits implements Admission {
                     result -> token.complete(OptionalLong.of(result.revision())));
         }
 
-        /** Goes on after a transaction that is made from {@link #whileWaiting}. */
+        /**
+         * Handles the response to a transaction built from {@link #whileWaiting}, and calls {@code stillWaiting} if the
+         * waiter's key existed.
+         */
         private void run(CompletableFuture<Reply> request, Consumer<Result.Txn> stillWaiting) {
             step(request, reply -> {
                 Reply.Ran ran = (Reply.Ran) reply;
@@ -240,7 +261,8 @@ final class Permits implements Admission {
                 } else if (ran.result().succeeded()) {
                     stillWaiting.accept(ran.result());
                 } else {
-                    // Another waiter may have exchanged the key, or an earlier try whose answer was lost.
+                    // The key may have been exchanged by another waiter, or by an earlier attempt whose response was
+                    // lost.
                     token.complete(((Result.Get) ran.result().results().get(0))
                             .first()
                             .map(held -> OptionalLong.of(held.createRevision()))

@@ -25,14 +25,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the {@link ProcessKeys} of one lease. No lock waits for them or fails for them: the name travels with the lease's first
- * claim, and the times of holds are written in the background, only for those that last.
+ * Publishes the {@link ProcessKeys} of one lease: the process's name and the start times of its holds. These keys never
+ * delay or fail a lock. The name is written with the lease's first claim, and the times are written in the background,
+ * only for holds that last.
  */
 final class Presence {
     private static final long MIN_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** With the name, they fill a transaction. */
+    /** The maximum number of time keys per write. Together with the name key, they fill a transaction. */
     private static final int MAX_GROUPS = 127;
 
     private final long lease;
@@ -40,19 +41,25 @@ final class Presence {
     private final Requests requests;
     private final Scheduler scheduler;
 
-    /** Whether the name is in the store, or on its way. */
+    /** Whether the name key has been written or is being written. */
     private final AtomicBoolean named = new AtomicBoolean();
 
-    /** Set when the store was full. Nothing is added until it has ample room, since the locks need what becomes free. */
+    /**
+     * Whether the store was found full. No keys are added until it has ample free space, because the locks need that
+     * space more.
+     */
     private volatile boolean crowded;
 
-    /** Set when somebody has deleted the name, and so probably the times. */
+    /** Whether somebody has deleted the name key, and therefore probably the time keys too. */
     private volatile boolean erased;
 
-    /** The tokens in each group that may have a key. Used by a tick, and then by the reply to its request. */
+    /**
+     * The tokens written so far, for each token group whose key may exist. Accessed by a tick and then by its response,
+     * never concurrently.
+     */
     private final Map<Long, Set<Long>> written = new TreeMap<>();
 
-    // Confined to the timer.
+    // Used only on the timer thread.
     private CompletableFuture<?> request = CompletableFuture.completedFuture(true);
     private long nextNanos;
 
@@ -65,7 +72,9 @@ final class Presence {
         nextNanos = scheduler.nanoTime();
     }
 
-    /** Runs the transaction of a claim. If the name is still missing and fits, it is put after the claim's own operations. */
+    /**
+     * Runs a claim's transaction. If the name key is still missing and the store has space, appends a put of that key.
+     */
     CompletableFuture<Reply> writeWithName(Op.Txn txn, Duration timeout) {
         if (crowded || !named.compareAndSet(false, true)) {
             return requests.once(new Request.Write(txn), timeout);
@@ -109,12 +118,12 @@ final class Presence {
         }
     }
 
-    /** Notes that the name was not found in the store. */
+    /** Records that the name key was not found in the store. */
     void onMissing() {
         erased = true;
     }
 
-    /** Brings the keys up to date, with at most one request a second. */
+    /** Updates the process's keys, with at most one request per second. */
     void tick(ProcessLease holder) {
         if (!request.isDone() || scheduler.nanoTime() - nextNanos < 0) {
             return;
@@ -170,7 +179,7 @@ final class Presence {
         }
     }
 
-    /** What has failed is tried again by a later tick. */
+    /** Tracks a request as the one in flight. If it fails, a later tick retries. */
     private void send(CompletableFuture<Reply> sent, Consumer<Reply> onSuccess) {
         nextNanos = scheduler.nanoTime() + PAUSE_NANOS;
         CompletableFuture<Boolean> done = new CompletableFuture<>();

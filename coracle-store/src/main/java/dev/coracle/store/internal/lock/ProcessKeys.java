@@ -10,9 +10,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The format of the keys in which a process describes itself. They are on its lease, and have no {@code /}, so they are in no
- * queue. {@code coracle:process:LEASE} has its name. {@code coracle:process:LEASE:GROUP} has a line {@code TOKEN=MILLIS} for each
- * of its holds whose token, divided by 256, is that group. Lines may outlast their holds, since no token is used twice.
+ * The format of the keys in which a process publishes its name and the start times of its holds. The keys are attached
+ * to its lease and contain no {@code /}, so they are not in any lock's queue.
+ *
+ * <p>{@code coracle:process:LEASE} holds the name. {@code coracle:process:LEASE:GROUP} holds a line
+ * {@code TOKEN=MILLIS} for each hold whose token divided by 256 is {@code GROUP}. Stale lines are harmless, since
+ * tokens are never reused.
  */
 final class ProcessKeys {
     static final String PREFIX = Names.PROCESSES;
@@ -39,7 +42,7 @@ final class ProcessKeys {
                 .collect(Collectors.joining()));
     }
 
-    /** When a hold began; null if the value does not say. */
+    /** Returns the start time of the hold with the given token, or null if {@code times} has no line for it. */
     static @Nullable Instant since(String times, long token) {
         Matcher line = Pattern.compile("(?m)^" + token + "=(\\d{1,14})$").matcher(times);
         return line.find() ? Instant.ofEpochMilli(Long.parseLong(line.group(1))) : null;

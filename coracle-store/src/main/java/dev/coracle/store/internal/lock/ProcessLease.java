@@ -10,17 +10,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lease as its holder sees it. It is valid for three quarters of its TTL from when the last confirmed grant or renewal was
- * <em>sent</em>. Every member counts the whole TTL from a later moment, so the cluster cannot end the lease before, even if
- * clock rates differ by a third. Thread-safe.
+ * The holder's view of a lease. It is valid for three quarters of its TTL, counted from when the last confirmed grant
+ * or renewal was <em>sent</em>. Every member counts the whole TTL from a later moment, so the cluster cannot expire the
+ * lease earlier, even if clock rates differ by a third. Thread-safe.
  */
 final class ProcessLease {
-    // Reasons for a loss. As constants, they exist before memory runs out.
+    // The reasons for losing a lease are constants, so that reporting one needs no memory.
     static final String ENDED = "its lease has ended, or the cluster was restored";
     static final String ERROR = "an error in this process has left a key on its lease in doubt";
     private static final String NOT_RENEWED = "its lease was not renewed in time";
 
-    /** A claim that holds its lock, and when it began to by the calendar and by the monotonic clock. */
+    /** A claim that holds its lock, with the start of the hold by the wall clock and by the monotonic clock. */
     record Held(Claim claim, long token, long sinceMillis, long sinceNanos) {}
 
     final long id;
@@ -29,18 +29,18 @@ final class ProcessLease {
     private final Clock clock;
     private final long validNanos;
 
-    /** Invariant: once the clock has passed this, it is never moved again. */
+    /** The time at which the lease becomes invalid. It is never extended once it has passed. */
     private long validUntilNanos;
 
-    /** Why the lease was abandoned; null until then. */
+    /** The reason why the lease was abandoned, or null if it has not been. */
     private @Nullable String abandoned;
 
     private long lastUsedNanos;
 
-    /** A claim stays until it is withdrawn, or was told that the lease is abandoned. */
+    /** The claims on this lease. A claim is removed when it is withdrawn, or notified that the lease was abandoned. */
     private final Set<Claim> claims = new LinkedHashSet<>();
 
-    /** Invariant: its keys are among {@link #claims}. */
+    /** The claims that hold their locks. Every key is also in {@link #claims}. */
     private final Map<Claim, Held> holds = new LinkedHashMap<>();
 
     ProcessLease(Reply.OfLease granted, long sentNanos, Presence presence, Clock clock) {
@@ -57,12 +57,15 @@ final class ProcessLease {
         return leftNanos() > 0;
     }
 
-    /** How long it stays valid without another confirmation; 0 or less if it is not. */
+    /** Returns how long the lease stays valid without another renewal, or at most 0 if it is invalid. */
     synchronized long leftNanos() {
         return abandoned != null ? 0 : validUntilNanos - clock.nanoTime();
     }
 
-    /** Notes that the cluster has applied a renewal. Too late a confirmation does not bring the lease back. */
+    /**
+     * Extends the lease after the cluster has confirmed a renewal. A late confirmation does not revive an invalid
+     * lease.
+     */
     synchronized void confirm(long sentNanos) {
         if (isValid() && sentNanos + validNanos - validUntilNanos > 0) {
             validUntilNanos = sentNanos + validNanos;
@@ -74,7 +77,7 @@ final class ProcessLease {
         return isValid() && claims.add(claim);
     }
 
-    /** Notes that a claim has got its lock, unless it was removed meanwhile. */
+    /** Records that a claim has acquired its lock, unless the claim has been removed in the meantime. */
     synchronized void onHeld(Claim claim, long token) {
         if (claims.contains(claim)) {
             holds.put(claim, new Held(claim, token, clock.timeMillis(), clock.nanoTime()));
@@ -95,28 +98,31 @@ final class ProcessLease {
         lastUsedNanos = clock.nanoTime();
     }
 
-    /** Abandons the lease if it has had no claim for so long. */
+    /** Abandons the lease if it has had no claims for the given time. */
     synchronized void abandonIfUnused(long nanos) {
         if (claims.isEmpty() && clock.nanoTime() - lastUsedNanos > nanos) {
             invalidate("its lease was no longer used");
         }
     }
 
-    /** Makes the lease invalid for good. Needs no memory, and leaves it to the next {@link #abandon} to tell the claims. */
+    /**
+     * Invalidates the lease permanently, without allocating memory. The next call of {@link #abandon} notifies the
+     * claims.
+     */
     synchronized void invalidate(String reason) {
         if (abandoned == null) {
             abandoned = reason;
         }
     }
 
-    /** Why the lease is not valid. */
+    /** Returns the reason why the lease is invalid. */
     synchronized String lossReason() {
         return abandoned == null ? NOT_RENEWED : abandoned;
     }
 
     /**
-     * Makes the lease invalid for good, and tells its claims. The cluster ends it, since it is no longer renewed. If this throws,
-     * the next call tells the remaining claims.
+     * Invalidates the lease permanently and notifies its claims. The lease is no longer renewed, so it expires in the
+     * cluster. If this method throws, the next call notifies the remaining claims.
      */
     void abandon(String reason) {
         invalidate(reason);

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The implementation of {@link LockDirectory}. */
+/** Implements {@link LockDirectory} by scanning the store's keys for lock queues. */
 public final class QueueDirectory implements LockDirectory {
     private static final int MAX_LOCKS = 1000;
     private static final int MAX_LISTED = 100;
@@ -34,7 +34,11 @@ public final class QueueDirectory implements LockDirectory {
     private final Scheduler scheduler;
     private final LeaseKeeper keeper;
 
-    /** @param roleCheck fails unless the members let this process administer the cluster */
+    /**
+     * Creates a lock directory.
+     *
+     * @param roleCheck returns a future that fails unless this process is allowed to administer the cluster
+     */
     public QueueDirectory(
             Keys keys, Supplier<CompletableFuture<?>> roleCheck, Scheduler scheduler, LeaseKeeper keeper) {
         this.keys = keys;
@@ -126,7 +130,10 @@ public final class QueueDirectory implements LockDirectory {
                         .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty())));
     }
 
-    /** A key holds until it is deleted. But etcd's clients and ShedLock use the same key again, with another token. */
+    /**
+     * Deletes a holder's key if it still has the holder's token. The check is needed because etcd's clients and
+     * ShedLock reuse a key with a new token.
+     */
     private CompletableFuture<Optional<Contender>> delete(KeyValue entry, Contender holder) {
         Span key = Span.of(entry.key());
         return keys.txn(Op.when(Compare.createRevision(key, holder.token())).then(Op.delete(key)))
@@ -144,7 +151,10 @@ public final class QueueDirectory implements LockDirectory {
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(unconfirmed(Failures.cause(failure))));
     }
 
-    /** Only a member's own refusal is final. */
+    /**
+     * Converts a failed role check to the exception for the caller. Only a member's refusal is final; other failures
+     * are retryable.
+     */
     private RaftException unconfirmed(Throwable cause) {
         if (cause instanceof RaftException refusal && refusal.kind() == RaftException.Kind.REFUSED) {
             return new RaftException(
@@ -161,7 +171,9 @@ public final class QueueDirectory implements LockDirectory {
                         "nothing was changed, since no member has answered: " + cause.getMessage());
     }
 
-    /** The results for all items in their order, of which only a few are under way at once. */
+    /**
+     * Sends a request for each item, with at most {@link #READS_AT_ONCE} in flight, and returns the results in order.
+     */
     private static <T, R> CompletableFuture<List<R>> each(List<T> items, Function<T, CompletableFuture<R>> request) {
         List<CompletableFuture<R>> results = new ArrayList<>();
         for (T item : items) {

@@ -14,21 +14,27 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The keys of one lock of any kind, as a process sees them that has not made them. */
+/**
+ * The key range of one lock of any kind, derived from its keys alone. Used to list and inspect locks that other
+ * processes hold.
+ */
 record QueueKeys(Kind kind, String name, Span span) {
-    /** More than the key of the longest name has. */
+    /** An upper bound on the size of a lock's key, even with the longest allowed name. */
     private static final int MAX_KEY_BYTES = 4096;
 
-    /** Coracle's keys end in the lease and a number, and those of etcd's clients in the lease alone. */
+    /**
+     * Matches a claim's key. Coracle's keys end in the lease ID and a number, and those of etcd's clients in the lease
+     * ID alone.
+     */
     private static final Pattern CLAIM = Pattern.compile("(?s).+/0*(\\p{XDigit}{1,16})(?:-\\d+)?");
 
     private static final Pattern OF_READ_WRITE = Pattern.compile(Names.READ_WRITE_LOCKS + "([^/]+)/(read|write)/[^/]+");
     private static final Pattern OF_SEMAPHORE = Pattern.compile(Names.SEMAPHORES + "([^/]+)/\\d+/(wait|held)/[^/]+");
 
-    /** The first keys of a lock, in order, and how many there are beside them. */
+    /** The first holders and waiters of a lock in queue order, and the number of further keys that are not listed. */
     record Content(List<KeyValue> holders, List<KeyValue> waiters, long unlisted) {}
 
-    /** The lock in which a key queues; null if it does not look like such a key. */
+    /** Returns the lock that a key belongs to, or null if the key does not look like a lock's key. */
     static @Nullable QueueKeys of(KeyValue entry) {
         ByteString key = entry.key();
         if (entry.lease() == 0 || key.size() > MAX_KEY_BYTES) {
@@ -58,12 +64,12 @@ record QueueKeys(Kind kind, String name, Span span) {
         return new QueueKeys(kind, Names.unescape(parts.group(1)), Span.prefix(parent));
     }
 
-    /** Where the keys of the locks are whose names begin with a text. */
+    /** Returns the key ranges that contain all locks whose names begin with the given prefix. */
     static List<Span> spansOfPrefix(String prefix) {
         return spans(prefix, "", Span.prefix(Names.SHEDLOCK + prefix));
     }
 
-    /** Where the keys of the locks of a name are. */
+    /** Returns the key ranges that contain the locks of all kinds with the given name. */
     static List<Span> spansOfName(String name) {
         return spans(name, "/", Span.of(Names.SHEDLOCK + name));
     }
@@ -78,7 +84,10 @@ record QueueKeys(Kind kind, String name, Span span) {
                 .toList();
     }
 
-    /** Reads up to so many holders and as many waiters, for {@link #content}. */
+    /**
+     * Returns a transaction that reads up to {@code limit} holders and as many waiters. Pass its result to
+     * {@link #content}.
+     */
     Op.Txn read(int limit) {
         return kind == Kind.SEMAPHORE
                 ? Op.all(oldest(below(Names.HELD), limit), oldest(below(Names.WAITING), limit))
@@ -114,7 +123,10 @@ record QueueKeys(Kind kind, String name, Span span) {
         return new Content(firstHolders, firstWaiters, count - firstHolders.size() - firstWaiters.size());
     }
 
-    /** Reads what tells whether a token holds, for {@link #holder}. The result is small however long the queue is. */
+    /**
+     * Returns a transaction that reads the keys from which {@link #holder} decides whether a token holds the lock. The
+     * result is small however long the queue is.
+     */
     Op.Txn readHolder(long token) {
         Op.Get own = new Op.Get(
                 kind == Kind.SEMAPHORE ? below(Names.HELD) : span,
@@ -128,7 +140,10 @@ record QueueKeys(Kind kind, String name, Span span) {
         return Op.all(own, oldest(span, 1), oldest(below(Names.WRITE), 1));
     }
 
-    /** The key of the holder that has a token. A permit has no rivals, and those of a reader are the writers. */
+    /**
+     * Returns the key with the given token if it holds the lock, that is, if no conflicting key is older. A permit
+     * conflicts with no key, and a reader only with writers.
+     */
     Optional<KeyValue> holder(Result.Txn read, long token) {
         return first(read, 0)
                 .filter(own -> own.createRevision() == token)

@@ -14,8 +14,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One walk through the keys in search of locks, which no index lists. It jumps over the rest of each lock, and over maps and
- * counters. Used by one reply after the other.
+ * Scans the store's keys for locks, since there is no index of them. It skips the remaining keys of each lock that it
+ * finds, and all maps and counters. The reads run one at a time, so no locking is needed.
  */
 final class QueueScan {
     private static final int KEYS_PER_READ = 1000;
@@ -24,7 +24,11 @@ final class QueueScan {
     private static final List<Span> WITHOUT_LOCKS =
             List.of(Span.prefix("map:"), Span.prefix("counter:"), Span.prefix(ProcessKeys.PREFIX));
 
-    /** @param next the key at which to go on; null at the end */
+    /**
+     * One page of locks found by a scan.
+     *
+     * @param next the key at which to resume the scan, or null if the scan is complete
+     */
     record Found(List<QueueKeys> queues, @Nullable ByteString next) {}
 
     private final Keys keys;
@@ -33,12 +37,16 @@ final class QueueScan {
     private final int limit;
     private final List<QueueKeys> found = new ArrayList<>();
 
-    /** Invariant: all keys before this one are dealt with. */
+    /** The scan position. All keys before it have been processed. */
     private ByteString position;
 
     private int reads;
 
-    /** @param spans where to look; they may overlap */
+    /**
+     * Creates a scan that starts at the key {@code from}, and finds at most {@code limit} locks.
+     *
+     * @param spans the key ranges to scan, which may overlap
+     */
     QueueScan(Keys keys, List<Span> spans, Predicate<String> names, ByteString from, int limit) {
         this.keys = keys;
         this.spans = spans.stream()
@@ -82,7 +90,7 @@ final class QueueScan {
         return spans.get(index).isUnbounded() ? end(null) : scan(index + 1);
     }
 
-    /** Returns false if the key begins a lock for which the page has no room. */
+    /** Processes one key. Returns false if the key belongs to a new lock that does not fit on the page. */
     private boolean maybeTake(KeyValue entry) {
         QueueKeys queue = QueueKeys.of(entry);
         if (queue != null && names.test(queue.name())) {

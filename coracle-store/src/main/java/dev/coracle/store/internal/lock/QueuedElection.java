@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The implementation of {@link Election}. */
+/** Implements {@link Election} as a lock queue in which the oldest key is the leader. */
 final class QueuedElection implements Election {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -73,7 +73,7 @@ final class QueuedElection implements Election {
         }
     }
 
-    /** Returns whether the task has ended while this process led. */
+    /** Runs the task and releases the hold. Returns whether this process was still the leader when the task ended. */
     private static boolean runOnce(QueuedHold hold, Task task) throws InterruptedException {
         boolean held;
         try {
@@ -89,8 +89,8 @@ final class QueuedElection implements Election {
         return held;
     }
 
-    /** Runs the task with an interrupt upon the loss. That interrupt does not leave this method. */
-    @SuppressWarnings("InterruptedInCatchBlock") // The exception that is thrown stands for the flag.
+    /** Runs the task, and interrupts it if the hold is lost. That interrupt is cleared before this method returns. */
+    @SuppressWarnings("InterruptedInCatchBlock") // The rethrown exception replaces the interrupt flag.
     private static void runInterruptibly(QueuedHold hold, Task task) throws InterruptedException {
         Interrupter interrupter = new Interrupter();
         boolean taken = false;
@@ -99,7 +99,8 @@ final class QueuedElection implements Election {
             task.run(hold);
         } catch (InterruptedException e) {
             taken = true;
-            // The exception and a flag that is set again are two interrupts, of which only one is for the loss.
+            // Rethrow unless the only interrupt was for the lost hold. A flag that is set again means a second
+            // interrupt.
             if (!interrupter.disarm() || Thread.interrupted()) {
                 throw e;
             }
@@ -110,7 +111,7 @@ final class QueuedElection implements Election {
         }
     }
 
-    /** Interrupts the thread that made it, once, and only until that has left the task. */
+    /** Interrupts the thread that created it, at most once, and only while that thread is still running the task. */
     private static final class Interrupter {
         private @Nullable Thread thread = Thread.currentThread();
         private boolean fired;
@@ -122,7 +123,7 @@ final class QueuedElection implements Election {
             }
         }
 
-        /** Returns whether the thread was interrupted by this. */
+        /** Prevents any further interrupt, and returns whether this object has interrupted the thread. */
         synchronized boolean disarm() {
             thread = null;
             return fired;
@@ -146,7 +147,7 @@ final class QueuedElection implements Election {
         return watches.mirror(contest.queue, candidates::replace, candidates::change);
     }
 
-    /** A watch's copy of the queue. */
+    /** A local copy of an election's queue, kept current by a watch, which reports each change of leader. */
     private static final class Candidates {
         private final Consumer<Optional<String>> listener;
         private final Map<ByteString, KeyValue> byKey = new HashMap<>();

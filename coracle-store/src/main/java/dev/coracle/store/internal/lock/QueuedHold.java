@@ -15,9 +15,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The implementation of {@link Hold}: a claim that is first in its queue. */
+/** Implements {@link Hold} for a claim that has reached the front of its queue. */
 final class QueuedHold implements Hold {
-    /** The timer keeps a task in memory, so a release checks its deadline in steps. */
+    /** The interval at which a release checks its deadline. One long timer task would keep the hold in memory. */
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final String FOUND_DELETED = "its key was deleted, or its lease was revoked";
@@ -27,13 +27,19 @@ final class QueuedHold implements Hold {
     private final Scheduler scheduler;
     private final Duration releaseTimeout;
 
-    /** How the hold has ended: with the reason of its loss, or empty if it was released. The first end counts. */
+    /**
+     * Completes when the hold ends: with the reason if it was lost, or empty if it was released. The first completion
+     * wins.
+     */
     private final CompletableFuture<Optional<String>> end = new CompletableFuture<>();
 
-    /** The reason of a loss, also of one that only the release has shown. It never completes otherwise. */
+    /**
+     * Completes with the reason if the hold is lost, even if only the release reveals the loss. Otherwise it never
+     * completes.
+     */
     private final CompletableFuture<String> loss = new CompletableFuture<>();
 
-    /** What {@link #lost} gave last. Guarded by this. */
+    /** The future that {@link #lost()} returned last. Guarded by {@code this}. */
     private @Nullable CompletableFuture<Hold> lost;
 
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -50,7 +56,7 @@ final class QueuedHold implements Hold {
         token = won.token();
         claim.lease.onHeld(claim, token);
         scheduler.whenDone(claim.lost, () -> end.complete(Optional.of(claim.lost.join())));
-        // These only count and log, and must not do so twice.
+        // These two callbacks only count and log, so they are not run again after an error.
         scheduler.whenDone(end, (reason, failure) -> onEnd.run(), thrown -> {});
         scheduler.whenDone(loss, (reason, failure) -> onLoss.accept(reason), thrown -> {});
         scheduler.whenDone(end, () -> end.join().ifPresent(loss::complete));
@@ -72,7 +78,7 @@ final class QueuedHold implements Hold {
         if (end.getNow(Optional.empty()).isPresent()) {
             return CompletableFuture.completedFuture(this);
         }
-        // The application may have completed or cancelled the last one itself.
+        // Create a new future if the application has completed or canceled the previous one.
         if (lost == null || lost.isDone()) {
             ApplicationFuture<Hold> fresh = new ApplicationFuture<>(scheduler.callbacks());
             onLoss(() -> fresh.publish(CompletableFuture.completedFuture(this)));
@@ -81,7 +87,10 @@ final class QueuedHold implements Hold {
         return lost;
     }
 
-    /** Runs an action that neither blocks nor does harm twice, on the thread that notices the loss. */
+    /**
+     * Runs an action when the hold is lost, on the thread that detects the loss. The action must be idempotent and must
+     * not block.
+     */
     void onLoss(Runnable action) {
         scheduler.whenDone(end, () -> end.join().ifPresent(reason -> action.run()));
     }
@@ -115,7 +124,7 @@ final class QueuedHold implements Hold {
         return scheduler.forApplication(outcome);
     }
 
-    /** Gives the hold up, and waits for the cluster unless it was lost. Returns false if it was. */
+    /** Releases the hold, and waits for the cluster's confirmation. Returns false if the hold had been lost. */
     boolean release() {
         CompletableFuture<Boolean> withdrawn = giveUp();
         boolean held = end.join().isEmpty();
@@ -131,7 +140,7 @@ final class QueuedHold implements Hold {
         }
     }
 
-    /** Ends the hold before its key is deleted. Does not block, and does no harm twice. */
+    /** Marks the hold as ended, and then starts to delete its key. Idempotent and non-blocking. */
     CompletableFuture<Boolean> giveUp() {
         CompletableFuture<Boolean> withdrawn;
         try {

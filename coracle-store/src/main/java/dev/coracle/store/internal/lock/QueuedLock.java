@@ -12,12 +12,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import org.jspecify.annotations.Nullable;
 
-/** The implementation of {@link FencedLock}. */
+/** Implements {@link FencedLock} as a queue of keys, and makes it reentrant per thread. */
 final class QueuedLock implements FencedLock {
     private final Locks.Contest contest;
     private final ThreadHolds threads;
 
-    /** The other half of a read-write lock. Invariant: a thread that has both halves has one hold, which is the writer's. */
+    /**
+     * The key range of the other half of a read-write lock, or null for a plain lock. A thread that has locked both
+     * halves has a single hold, the writer's.
+     */
     private final @Nullable Span otherHalf;
 
     private final boolean forReaders;
@@ -118,7 +121,7 @@ final class QueuedLock implements FencedLock {
             try {
                 threads.enter(contest.queue, hold.get());
             } catch (OutOfMemoryError noMemory) {
-                // No thread could ever unlock it.
+                // Release the hold, because no thread is recorded as its owner and could unlock it.
                 hold.get().release();
                 throw noMemory;
             }

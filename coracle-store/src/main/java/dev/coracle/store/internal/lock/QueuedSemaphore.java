@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** The implementation of {@link FencedSemaphore}. */
+/** Implements {@link FencedSemaphore} as a queue of keys. */
 final class QueuedSemaphore implements FencedSemaphore {
     private final Locks.Contest contest;
     private final Permits permits;

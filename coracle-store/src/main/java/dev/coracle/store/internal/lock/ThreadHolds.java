@@ -6,7 +6,10 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Lock;
 
-/** The holds that threads have taken through {@link Lock}, and how often. Each thread uses only its own. */
+/**
+ * Tracks the holds that threads have acquired through the {@link Lock} interface, with their reentrancy counts. Each
+ * thread accesses only its own entries.
+ */
 final class ThreadHolds {
     private record Owner(Span queue, Thread thread) {
         Owner(Span queue) {
@@ -22,12 +25,12 @@ final class ThreadHolds {
         return Optional.ofNullable(held.get(new Owner(queue))).map(Held::hold);
     }
 
-    /** Counts a lock, for the first time or again. */
+    /** Increments the current thread's hold count for a lock. */
     void enter(Span queue, QueuedHold hold) {
         held.merge(new Owner(queue), new Held(hold, 1), (old, once) -> new Held(hold, old.count + 1));
     }
 
-    /** Counts an unlock, and tells whether it was the last. */
+    /** Decrements the current thread's hold count for a lock, and returns whether it has reached zero. */
     boolean leave(Span queue) {
         return held.computeIfPresent(
                         new Owner(queue), (owner, old) -> old.count == 1 ? null : new Held(old.hold, old.count - 1))

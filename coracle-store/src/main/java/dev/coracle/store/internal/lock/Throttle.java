@@ -9,16 +9,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Lets a limited number of requests be under way, and the others follow in order. Thousands of waiters that come or go at once
- * would otherwise exhaust the process's quota, and the application's other requests would be refused. Its queue has at most one
- * request of each claim. Thread-safe.
+ * Limits the number of lock requests in flight, and queues the rest in order. Otherwise thousands of waiters that
+ * arrive or leave together would exhaust the process's quota, and the application's other requests would be refused.
+ * The queue holds at most one request per claim. Thread-safe.
  */
 final class Throttle {
     private static final int MAX_RUNNING = 1024;
 
     private final Scheduler scheduler;
 
-    /** Guarded by this, like {@link #waiting}, which is empty unless this is full. */
+    /**
+     * The requests in flight. Guarded by {@code this}, like {@link #waiting}, which is empty unless this set is full.
+     */
     private final Set<Call> running = new HashSet<>();
 
     private final Set<Call> waiting = new LinkedHashSet<>();
@@ -27,11 +29,11 @@ final class Throttle {
         this.scheduler = scheduler;
     }
 
-    /** Makes a request at most once, now or later. */
+    /** Sends a request at most once, either immediately or when a slot becomes free. */
     CompletableFuture<Reply> send(Supplier<CompletableFuture<Reply>> request) {
         Call call = new Call(request);
         scheduler.whenDone(call.reply, () -> leave(call));
-        // As a step, so that an error ends the reply for certain, and frees its place.
+        // Start in a scheduler step, so that an error always fails the reply and frees the slot.
         scheduler.whenDone(
                 CompletableFuture.completedFuture(true),
                 (now, failure) -> {
@@ -51,13 +53,15 @@ final class Throttle {
         return false;
     }
 
-    /** Passes the place on. It does no harm twice, and a second call makes up for one that has thrown. */
+    /**
+     * Frees a call's slot and starts the next queued call. Idempotent, so it can be called again after it has thrown.
+     */
     private synchronized void leave(Call call) {
         waiting.remove(call);
         if (running.contains(call) && !waiting.isEmpty()) {
             Call next = waiting.iterator().next();
             running.add(next);
-            // On a stack of its own, since all that wait may fail at once.
+            // Start in a new task to avoid deep recursion, since all queued calls may fail immediately.
             scheduler.schedule(next::start, 0, Scheduler.failing(next.reply));
             waiting.remove(next);
         }

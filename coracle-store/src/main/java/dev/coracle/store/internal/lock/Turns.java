@@ -8,8 +8,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The admission to a lock: a key holds as soon as no rival is older, and its create revision is the token. The rivals of a reader
- * are the writers, and those of a writer or a plain lock are all keys of the lock.
+ * The admission rule of a lock: a key holds the lock as soon as no conflicting key is older, and its create revision is
+ * the fencing token. A reader conflicts with writers. A writer or a plain lock conflicts with all keys of the lock.
  */
 record Turns(Span holders, Span rivals) implements Admission {
     @Override
@@ -29,7 +29,7 @@ record Turns(Span holders, Span rivals) implements Admission {
 
     @Override
     public Op.Txn entry(Op.Put put, boolean waits) {
-        // A call that will not wait does not queue behind others.
+        // A call with a zero timeout puts its key only if there is no conflicting key.
         return (waits ? Op.when() : Op.when(Compare.absent(rivals)))
                 .then(put, Op.get(rivals).withContent(Op.Get.Content.COUNT));
     }

@@ -1,4 +1,4 @@
-/** Locks and elections, and the lease on which a process holds them. */
+/** Locks, semaphores and elections, and the lease on which a process holds them. */
 @NullMarked
 package dev.coracle.store.internal.lock;
 

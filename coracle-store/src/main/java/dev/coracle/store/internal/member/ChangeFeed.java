@@ -12,20 +12,23 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This member's history, for watches that are served in its own process. They wait without a deadline, and whoever serves them
- * limits their number. Thread-safe.
+ * Gives watches that are served inside a member's process access to its history. They wait without a deadline, and the
+ * caller must limit their number. Thread-safe.
  *
- * <p>A watch reads an event a moment after it is woken. The states from just before a compaction are therefore kept for a
- * second or two, so that a compaction in that moment does not end a watch that was up to date.
+ * <p>A watch reads an event shortly after it is woken. The states from just before a compaction are therefore kept for
+ * a second or two, so that a compaction in that interval does not end a watch that was up to date.
  */
 public final class ChangeFeed {
     private static final long KEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int MAX_KEPT = 16;
 
-    /** What the kept states may hold on the heap, beside the latest of them. */
+    /** The maximum heap usage of the kept states, not counting the latest of them. */
     private static final long MAX_KEPT_BYTES = 4 << 20;
 
-    /** How many events a new wait is compared with, while the applier may be waiting for the lock. */
+    /**
+     * The maximum number of events that {@link #await} checks. It holds the lock meanwhile, which may block the applier
+     * thread.
+     */
     private static final int MAX_COMPARED = 1024;
 
     private final Waiters waiters;
@@ -34,7 +37,7 @@ public final class ChangeFeed {
     /** The states before the latest compactions, oldest first. Guarded by this, like the fields below. */
     private final Deque<State> kept = new ArrayDeque<>();
 
-    /** How many of them have been added since {@link #sweptNanos}. */
+    /** The number of kept states that were added since {@link #sweptNanos}. */
     private int fresh;
 
     private long sweptNanos;
@@ -45,7 +48,7 @@ public final class ChangeFeed {
         sweptNanos = nowNanos;
     }
 
-    /** The newest state. The listeners of all its events have been called. */
+    /** Returns the latest state. The listeners for all of its events have already been called. */
     public State state() {
         return waiters.state();
     }
@@ -55,9 +58,10 @@ public final class ChangeFeed {
     }
 
     /**
-     * A state to read a revision's events from: a recent one if they are being compacted, and otherwise {@code newest}.
+     * Returns a state from which to read a revision's events: a kept state if the revision was just compacted, and
+     * otherwise {@code newest}.
      *
-     * @param floor the oldest revision of the history when the watch began; what was compacted by then stays so
+     * @param floor the oldest revision of the history when the watch started; earlier revisions are never served
      */
     public State stateFor(long revision, long floor, State newest) {
         if (revision > newest.history().oldest()) {
@@ -78,11 +82,11 @@ public final class ChangeFeed {
     }
 
     /**
-     * Waits for the first event of a span from a revision on.
+     * Registers a listener for the first event in a key range at or after the given revision.
      *
-     * @param listener hears once, on the applier's thread, up to which revision the span has had no event. What it
-     *     throws stops the member.
-     * @return what ends the wait, or null if there may be such an event already
+     * @param listener called once, on the applier thread, with the revision up to which the range had no event; an
+     *     exception from it stops the member
+     * @return an action that cancels the wait, or null if such an event may exist already
      */
     public synchronized @Nullable Runnable await(Span span, long revision, LongConsumer listener) {
         State state = waiters.state();
@@ -127,7 +131,7 @@ public final class ChangeFeed {
         waiters.replace(next);
     }
 
-    /** Releases the states and indexes that have been kept long enough. */
+    /** Releases the kept states and the queue indexes that have expired. */
     void sweep(long nowNanos) {
         sweepStates(nowNanos);
         queues.sweep(nowNanos);

@@ -9,14 +9,17 @@ import java.io.OutputStream;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What this member's snapshot and watches keep on its heap, although the newest state has dropped it. Thread-safe. */
+/**
+ * Estimates the heap that older states still occupy on this member, because a snapshot in progress or the watches refer
+ * to them. Thread-safe.
+ */
 final class EarlierStates {
     private final ChangeFeed feed;
 
-    /** The state that is being written. A member closes one before it pins the next. */
+    /** The state that is being written to a snapshot, or null. A member pins only one state at a time. */
     private volatile @Nullable State pinned;
 
-    /** The oldest revision before the latest compaction. */
+    /** The oldest revision that the history had before the latest compaction. */
     private volatile long dropped;
 
     EarlierStates(ChangeFeed feed) {
@@ -26,7 +29,7 @@ final class EarlierStates {
     StateMachine.PinnedState pin(State state) {
         pinned = state;
         return new StateMachine.PinnedState() {
-            // Released at the end, whoever still refers to this object.
+            // Cleared by close(), so that the state is freed even if this object is still referenced.
             private volatile @Nullable State open = state;
 
             @Override

@@ -11,13 +11,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How full a store is, by its limit and by the heaps, and what operators are told about it.
+ * How full the store is, relative to its size limit and to the members' heaps, and the resulting warnings for
+ * operators.
  *
- * @param tightest the heap with the least room left; null if none is known
- * @param limitRefused whether the limit has refused a command, and the store's size has not changed since
+ * @param tightest the budget of the heap with the least free space, or null if no heap is known
+ * @param limitRefused whether a command was refused at the size limit, and the store's size has not changed since
  */
 record Fullness(State state, @Nullable HeapBudget tightest, boolean limitRefused) {
-    /** From this share of a limit on, the store is nearly full. The alert rules use the same. */
+    /** The fraction of a limit at which the store counts as nearly full. The alert rules use the same threshold. */
     private static final double NEARLY = 0.8;
 
     private static final String NEARLY_FULL = "the store is nearly full: ";
@@ -63,7 +64,7 @@ record Fullness(State state, @Nullable HeapBudget tightest, boolean limitRefused
         if (tightest.usedBytes(state) >= NEARLY * tightest.limitBytes()) {
             warnings.add((isHeapFull() ? Refusal.FULL.words() : NEARLY_FULL) + ofHeap(tightest, state));
         } else if (limit != StoreLimits.DEFAULTS.liveBytes() && limit > tightest.limitBytes()) {
-            // The default is only logged: a small store on a small heap needs no attention.
+            // Do not warn about the default limit, which is only logged: a small store on a small heap is fine.
             warnings.add(ofLimit(tightest, limit));
         }
         return warnings;

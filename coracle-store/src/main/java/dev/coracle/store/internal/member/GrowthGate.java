@@ -11,39 +11,52 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps commands out of the log that a member's heap would not hold. Only the leader decides, and none of this is replicated.
- * Thread-safe.
+ * Refuses commands that would not fit in some member's heap, before they enter the log. Only the leader decides, and
+ * none of this state is replicated. Thread-safe.
  *
- * <p>Growth is <i>refused</i> once the keys and leases have reached a {@link HeapBudget}'s limit, except in the {@link
- * LockRoom}. A write is <i>held back</i>, and repeated by its client, while only the history or other writes under way take its room.
+ * <p>A write that grows the store is <i>refused</i> once the keys and leases have reached a {@link HeapBudget}'s limit,
+ * unless it fits in the reserve for locks ({@link LockRoom}). A write is <i>held back</i>, and retried by its client,
+ * if the space is only taken temporarily by the history or by other writes in flight.
  */
 final class GrowthGate {
-    /** The cost of what may be written before a member has been asked for its heap. */
+    /** The total cost of the writes that are admitted while some member has not yet been asked for its heap size. */
     private static final long UNASKED_BYTES = 16 << 20;
 
-    /** Only nested transactions with thousands of puts cost more than this. The heap's reserve holds any other command. */
+    /**
+     * The cost above which a single command is checked against the heaps. Only nested transactions with thousands of
+     * puts exceed it; any other command fits in the heap's reserve.
+     */
     private static final long HUGE_BYTES = 24 << 20;
 
     private final EarlierStates earlier;
     private final LockRoom lockRoom = new LockRoom();
     private volatile BooleanSupplier leads = () -> false;
 
-    /** False while a member that has just started applies its log, and so sees a smaller store than there is. */
+    /** False while a newly started member is replaying its log, and therefore underestimates the store's size. */
     private volatile boolean caughtUp;
 
-    /** Those of the members that have stated their heaps. */
+    /** The budgets of the members that have reported their heap sizes. */
     private volatile List<HeapBudget> budgets = List.of();
 
-    /** The {@link WriteCost} of all commands that have passed. Guarded by this, like the fields below. */
+    /** The total {@link WriteCost} of all admitted commands. Guarded by {@code this}, like the fields below. */
     private long admitted;
 
-    /** The part of that which is not applied yet. It includes commands that never will be, until {@link #settle}. */
+    /**
+     * The cost of the admitted commands that are not yet applied. It includes lost commands until {@link #settle} is
+     * called.
+     */
     private long pending;
 
-    /** The value of {@link #admitted} from which on writes wait until all members have been asked. */
+    /**
+     * The value of {@link #admitted} at which writes are held back until all members have been asked for their heap
+     * sizes.
+     */
     private long unaskedLimit = Long.MAX_VALUE;
 
-    /** The value of {@link #admitted} after the last command that has paid for one key with another in a full store. */
+    /**
+     * The value of {@link #admitted} after the last "trade": a command in a full store that grows some keys and shrinks
+     * others.
+     */
     private long lastTrade;
 
     private boolean heldBack;
@@ -69,7 +82,7 @@ final class GrowthGate {
         unaskedLimit = allAsked ? Long.MAX_VALUE : Math.min(unaskedLimit, admitted + UNASKED_BYTES);
     }
 
-    /** The budget with the least room left; null if there is none. */
+    /** Returns the budget with the least free space, or null if no heap is known. */
     @Nullable
     HeapBudget tightest(State state) {
         HeapBudget tightest = null;
@@ -81,7 +94,7 @@ final class GrowthGate {
         return tightest;
     }
 
-    /** Lets a command pass, or throws a {@link CommandRefusedException}. */
+    /** Admits a command to the log, or throws a {@link CommandRefusedException}. */
     void admit(Request request, State state) {
         long cost = leads.getAsBoolean() ? WriteCost.of(request) : 0;
         HeapBudget tightest = cost == 0 ? null : tightest(state);
@@ -97,11 +110,11 @@ final class GrowthGate {
         if (growth == State.Growth.NET) {
             throw Refusal.FULL.exception(Fullness.ofHeap(tightest, state));
         }
-        // Ordinary steps of compaction are within the heap's reserve. Only a member that is alone has no room for more.
+        // The heap's reserve covers ordinary compaction steps. Larger old states count only in a single-member cluster.
         long earlierBytes =
                 tightest.alone() ? Math.max(0, earlier.bytesBeside(state) - 2 * tightest.leastHistoryBytes()) : 0;
         synchronized (this) {
-            // Several trades at once could all count on the same key.
+            // Admit one trade at a time, since concurrent trades could all rely on shrinking the same key.
             boolean trades = growth == State.Growth.TRADED;
             if ((trades && admitted - pending < lastTrade)
                     || admitted >= unaskedLimit
@@ -121,12 +134,12 @@ final class GrowthGate {
         try {
             return request instanceof Request.Write write ? state.growthBy(write.txn()) : State.Growth.NET;
         } catch (StoreException refusal) {
-            // The log gives it the right answer, which for a command that a session repeats is its first one.
+            // Let the command through, so that apply() responds. A retried command must get its original result.
             return State.Growth.NONE;
         }
     }
 
-    /** Refuses a command that would end a heap all by itself, and again each time that the log is applied. */
+    /** Refuses a command that alone would exhaust a member's heap, and would do so again on every replay of the log. */
     private void requireRoomForItself(long cost, State state) {
         for (HeapBudget budget : budgets) {
             if (cost > HUGE_BYTES && cost / WriteCost.COPIES > budget.historyBytes(state)) {
@@ -136,7 +149,10 @@ final class GrowthGate {
         }
     }
 
-    /** The command's own cost is left out, so that a large one passes in the end. */
+    /**
+     * Returns whether every heap has space for another write. The write's own cost is not counted, so that a large one
+     * is admitted eventually.
+     */
     private boolean hasRoom(long cost, long otherBytes, State state) {
         for (HeapBudget budget : budgets) {
             long taken = otherBytes + state.history().compactable().on(budget.heap());
@@ -147,7 +163,7 @@ final class GrowthGate {
         return true;
     }
 
-    /** Called when the state shows a command. */
+    /** Updates the accounting after a command has been applied. */
     synchronized void applied(Request request, State before, State after) {
         lockRoom.applied(request, before, after);
         if (pending > 0) {
@@ -159,19 +175,24 @@ final class GrowthGate {
         return admitted;
     }
 
-    /** Notes that the commands up to an earlier value of {@link #admitted()} are applied or lost. */
+    /** Records that all commands up to an earlier value of {@link #admitted()} have been applied or lost. */
     synchronized void settle(long mark) {
         pending = Math.min(pending, admitted - mark);
     }
 
-    /** Whether a write was held back since the last call, perhaps for commands that are lost. */
+    /**
+     * Returns whether a write was held back since the last call while other commands, possibly lost, are still pending.
+     * Resets the flag.
+     */
     synchronized boolean takeHeldBack() {
         boolean result = heldBack && pending > 0;
         heldBack = false;
         return result;
     }
 
-    /** The revision up to which the history must be compacted to fit all heaps, or 0. */
+    /**
+     * Returns the revision up to which the history must be compacted to fit all heaps, or 0 if no compaction is needed.
+     */
     long compactionDue(State state) {
         History history = state.history();
         long revision = 0;

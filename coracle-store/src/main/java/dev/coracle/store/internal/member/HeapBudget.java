@@ -4,45 +4,48 @@ import dev.coracle.Heap;
 import dev.coracle.store.internal.model.State;
 
 /**
- * How one member's heap is divided.
+ * Calculates how much of one member's heap the store's keys, leases and history may use.
  *
- * <p>A quarter and some MiB are left to the log's tail, requests and replies under way, the etcd port and the collector. A
- * member of a cluster holds the state twice while it restores a snapshot, so the state gets half of the rest. The other half
- * also serves what cannot be refused: the events of a large deletion, and earlier states that snapshots and watches still use.
- * A member that is alone receives no snapshot. It gets more, and these things are counted.
+ * <p>A quarter of the heap plus a fixed reserve is left for the log's tail, requests and replies in flight, the etcd
+ * API and the garbage collector. The state gets half of the rest, because a member holds two copies while it restores a
+ * snapshot. The other half also covers memory use that cannot be refused: the events of a large deletion, and old
+ * states that snapshots and watches still use. The only member of a cluster never receives a snapshot, so its state
+ * gets more, and those uses are counted explicitly.
  *
- * @param sessionBytes what the client sessions take, which are part of each snapshot
- * @param hosted whether the member is a host's replica. It then divides only half of the heap, and leaves the rest to the other
- *     groups and the shared log.
+ * @param sessionBytes the size of the client sessions, which are part of each snapshot
+ * @param hosted whether the member is a replica on a host. It then budgets only half of the heap, and leaves the rest
+ *     to the other groups and the shared log.
  */
 record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, boolean hosted) {
-    /** What a member of a cluster leaves beside a quarter of its heap. */
+    /** The fixed reserve, in addition to a quarter of the heap, in a cluster with several members. */
     private static final long RESERVE_BYTES = 48 << 20;
 
-    /** What a member that is alone leaves at least. */
+    /** The minimum reserve of the only member of a cluster. */
     private static final long ALONE_RESERVE_BYTES = 60 << 20;
 
-    /** What it takes at most, beside half of its heap. */
+    /** The most by which the state of a cluster's only member may exceed half of its heap. */
     private static final long ALONE_EXTRA_BYTES = 36 << 20;
 
-    /** What deleting a key takes, until the history is compacted. */
+    /** The heap that a key's deletion occupies until the history is compacted. */
     private static final long DELETION_BYTES = 136;
 
-    /** Writes up to this cost, such as those of locks, have room that larger ones cannot take. */
+    /**
+     * The maximum cost of a small write, such as a lock's. Small writes have extra space that larger ones cannot use.
+     */
     static final long SMALL_BYTES = 16 << 10;
 
     HeapBudget(long member, Heap heap, long sessionBytes, boolean alone) {
         this(member, heap, sessionBytes, alone, false);
     }
 
-    /** What the newest keys and the leases take. */
+    /** Returns the heap usage of the current keys and leases. */
     long usedBytes(State state) {
         return state.live().on(heap) + (alone ? DELETION_BYTES * state.keys().size() : 0);
     }
 
     /**
-     * From how many {@link #usedBytes} on growth is refused. Sessions never take all of it: those of processes that have died
-     * stay, and no deletion frees them.
+     * Returns the value of {@link #usedBytes} at which growth is refused. It stays positive however large the sessions
+     * are, because the sessions of crashed processes remain and deleting keys does not free them.
      */
     long limitBytes() {
         return Math.max(leastHistoryBytes(), stateBytes() - leastHistoryBytes());
@@ -52,22 +55,25 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
         return limitBytes() - usedBytes(state);
     }
 
-    /** What is left for the history and for the writes under way. */
+    /** Returns the space that is left for the history and for writes in flight. */
     long historyBytes(State state) {
         return Math.max(stateBytes() - usedBytes(state), leastHistoryBytes());
     }
 
-    /** How much of that others may have taken before a write of this {@link WriteCost} must wait. */
+    /**
+     * Returns how much space the history and other writes may take before a write with this {@link WriteCost} is held
+     * back.
+     */
     long roomBeside(long cost, State state) {
         return historyBytes(state) + (cost <= SMALL_BYTES ? leastHistoryBytes() : 0);
     }
 
-    /** What locks may add above the limit. It comes out of the reserve. */
+    /** Returns how much locks may add beyond the limit. This space comes out of the reserve. */
     long lockRoomBytes() {
         return ownBytes() / 128;
     }
 
-    /** Watches need some history, even if the store is too large for the heap. */
+    /** Returns the minimum space for the history, which watches need even if the store is too large for the heap. */
     long leastHistoryBytes() {
         return ownBytes() / 32;
     }
@@ -79,14 +85,14 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
     private long stateBytes() {
         long quarter = ownBytes() / 4;
         long inCluster = (3 * quarter - Math.min(quarter, RESERVE_BYTES)) / 2 - sessionBytes;
-        // A snapshot that is being written has the sessions a second time.
+        // Count the sessions twice, because a snapshot in progress holds a second copy.
         long single = Math.min(ownBytes() - ALONE_RESERVE_BYTES, 2 * quarter + ALONE_EXTRA_BYTES) - 2 * sessionBytes;
         return alone ? Math.max(inCluster, single) : inCluster;
     }
 
-    /** The heap and its limit, for the middle of a sentence. */
+    /** Describes the heap and its limit, as a clause for use in messages. */
     String describe() {
-        // The lower half of a replica's id is its host's.
+        // The lower 32 bits of a replica's ID are its host's ID.
         String owner =
                 hosted ? "host " + Integer.toUnsignedString((int) member) : "node " + Long.toUnsignedString(member);
         return "the heap of " + owner + " has " + sizeOf(heap.maxBytes())

@@ -15,22 +15,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a member's {@link GrowthGate} of all heaps, and while the member leads, compacts a history that outgrows one. Followers
- * ask too, so that they know whether growth is refused, and are prepared to lead. Confined to the member's ticker.
+ * Collects the heap sizes of all members for the {@link GrowthGate}. On the leader, it also compacts the history when
+ * that outgrows a heap. Followers collect the sizes too, so that they can report a full store and are ready to lead.
+ * Used only on the member's ticker thread.
  */
 final class HeapKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(Store.class);
 
     private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The pause while a member has not been asked, or after writes of {@link #URGENT_BYTES}: one may just have started. */
+    /**
+     * The shorter polling interval, used while some member has not been asked, or after {@link #URGENT_BYTES} of
+     * writes, since a member may just have started.
+     */
     private static final long URGENT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final long URGENT_BYTES = 16 << 20;
     private static final long WARNING_NANOS = TimeUnit.MINUTES.toNanos(5);
     private static final Duration DUTY_TIMEOUT = Duration.ofSeconds(1);
 
-    /** Changes nothing, in any version. When it is applied, so are all earlier commands that ever will be. */
+    /**
+     * A command that is a no-op in every version. Once it is applied, every earlier command has been applied or lost.
+     */
     private static final Request BARRIER = new Request.Age(List.of());
 
     private final Raft<Request, Reply, ?> raft;
@@ -38,7 +44,7 @@ final class HeapKeeper {
     private final GrowthGate gate;
     private final MemberHeaps heaps;
 
-    /** False in a world without a heap, such as most simulations. */
+    /** False if the heap size is unknown, as in most simulations. */
     private final boolean active;
 
     private long round;
@@ -70,7 +76,7 @@ final class HeapKeeper {
         boolean allAsked = updateBudgets();
         long admitted = gate.admitted();
         boolean urgent = !allAsked || admitted - admittedWhenAsked >= URGENT_BYTES;
-        // Without a leader, the others may not have started yet.
+        // Ask only if there is a leader. Until then, the other members may not have started.
         if (nowNanos - askedNanos >= (urgent ? URGENT_NANOS : ASK_NANOS)
                 && raft.leader().isPresent()) {
             askedNanos = nowNanos;
@@ -89,7 +95,7 @@ final class HeapKeeper {
         warn(nowNanos);
     }
 
-    /** Returns whether all members have been asked. */
+    /** Passes the current budgets to the gate, and returns whether all members have been asked for their heap sizes. */
     private boolean updateBudgets() {
         List<Member> members = raft.members();
         boolean allAsked = heaps.hasAsked(members);

@@ -18,8 +18,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store's group as a process with a host reaches it. Commands and sessions use the host's client, so they outlive the host's
- * replica. Questions stay in this process while that replica serves and keeps up.
+ * Connects a process that runs a host to the store's group. Commands and sessions use the host's client, so they keep
+ * working if the local replica stops or moves. Queries use the local replica while it is running and keeping up.
  */
 public final class HostedCluster implements Cluster {
     private static final StoreCapacity UNKNOWN = new StoreCapacity(false, 0, 0);
@@ -28,7 +28,11 @@ public final class HostedCluster implements Cluster {
     private final RaftClient<Request, Reply> client;
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
-    /** @throws IllegalArgumentException if the host has not declared the store */
+    /**
+     * Connects to the store that runs on the given host's cluster.
+     *
+     * @throws IllegalArgumentException if the host has not declared the store's group
+     */
     public HostedCluster(RaftHost host) {
         this.host = host;
         try {
@@ -40,12 +44,12 @@ public final class HostedCluster implements Cluster {
         }
     }
 
-    /** The member of this host's replica; empty unless that runs. */
+    /** Returns this host's replica of the store, or empty if none is running. */
     public Optional<StoreMember> local() {
         return host.service(StoreService.GROUP, StoreService.TYPE).map(service -> ((StoreService) service).member());
     }
 
-    /** Completes when the store is closed. */
+    /** Returns a future that completes when the store is closed. */
     public CompletableFuture<?> closed() {
         return closed;
     }
@@ -76,13 +80,19 @@ public final class HostedCluster implements Cluster {
                 .orElseGet(() -> client.query(question, timeout));
     }
 
-    /** Has the question asked again within its deadline, which then goes to another host. */
+    /**
+     * Converts the failure of a stopped replica to a retryable refusal, so that the query is sent again, to another
+     * host.
+     */
     private CompletableFuture<Reply> repeatIfStopped(Throwable failure) {
         boolean stopped = RaftException.of(failure).kind() == RaftException.Kind.STOPPED;
         return CompletableFuture.failedFuture(stopped ? Refusal.STARTING.exception() : failure);
     }
 
-    /** Watches and waiters ask again by themselves if the replica stops. */
+    /**
+     * Sends a long poll, to the local replica if it is ready. If that replica stops, watches and waiters retry on their
+     * own.
+     */
     @Override
     public CompletableFuture<Reply> poll(Request.Question question, Duration timeout) {
         return serving().map(member -> member.poll(question, timeout)).orElseGet(() -> client.poll(question, timeout));
@@ -108,7 +118,7 @@ public final class HostedCluster implements Cluster {
         return Optional.of(local().flatMap(StoreMember::capacity).orElse(UNKNOWN));
     }
 
-    /** The host and its replica keep running. */
+    /** Closes this connection. The host and its replica keep running. */
     @Override
     public void close() {
         closed.complete(true);

@@ -19,11 +19,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The unanswered questions of one kind on a member, with a thread and limits of their own. Every answer ends by its deadline,
- * whatever its steps throw. Thread-safe.
+ * Runs a member's pending queries of one kind, on their own worker thread and with their own limits. Every query
+ * completes by its deadline, even if its steps throw. Thread-safe.
  */
 final class Lane {
-    /** A new question is refused while so many steps are queued for the worker. */
+    /** The number of tasks queued for the worker at which new queries are refused. */
     static final int MAX_QUEUED = 16_384;
 
     private final String kind;
@@ -34,17 +34,24 @@ final class Lane {
     private final long originNanos;
     private final AtomicInteger queued = new AtomicInteger();
 
-    /** The answers that are owed. Guarded by this, like the fields below; nothing else is called with that lock. */
+    /**
+     * The pending queries, by deadline. Guarded by {@code this}, like the fields below; no other code is called with
+     * that lock held.
+     */
     private final NavigableSet<Answer> byDeadline = orderedBy(Comparator.comparingLong(answer -> answer.deadlineNanos));
 
-    /** Those of them that have waited, until the time for waiting is up. */
+    /** The pending queries that are waiting for a change, by the end of their wait. */
     private final NavigableSet<Answer> byWaitEnd = orderedBy(Comparator.comparingLong(answer -> answer.waitEndNanos));
 
     private long nextNumber;
     private int takenPlaces;
     private boolean closed;
 
-    /** @param kind what the questions are, in the plural */
+    /**
+     * Creates a lane and its worker thread.
+     *
+     * @param kind a plural noun for the queries, used in the thread's name and in error messages
+     */
     Lane(String kind, int maxPlaces, World.Threads threads, Waiters waiters, Clock clock) {
         this.kind = kind;
         this.maxPlaces = maxPlaces;
@@ -58,15 +65,15 @@ final class Lane {
         return new TreeSet<>(time.thenComparingLong(answer -> answer.number));
     }
 
-    /** Times count from {@link #originNanos}, so that they can be compared directly. */
+    /** Returns the time relative to {@link #originNanos}, so that times can be compared without overflow. */
     private long now() {
         return clock.nanoTime() - originNanos;
     }
 
     /**
-     * Has the worker answer a question. Canceling the future frees its places.
+     * Starts a query on the worker thread. Canceling the returned future frees the query's slots.
      *
-     * @param places how many it takes if it waits
+     * @param places the number of slots that the query takes while it waits for a change
      */
     CompletableFuture<Reply> begin(Duration timeLeft, int places, Consumer<Answer> work) {
         if (queued.get() >= MAX_QUEUED) {
@@ -91,13 +98,19 @@ final class Lane {
                 limit + " " + kind + " " + what + " on this member, which is the limit; try again");
     }
 
-    /** The reply to a question that has met an {@link Error}, which may pass. Clients take a failed answer for final. */
+    /**
+     * Returns a retryable refusal for a query that hit an {@link Error}, which may be temporary. Clients would treat an
+     * exception as final.
+     */
     static Reply failedWith(Error error) {
         return new Reply.Refused(
                 StoreException.Kind.OVERLOADED, "the member could not answer: " + error + "; try again");
     }
 
-    /** Ends the waits and the answers whose time is up. If this throws, the next call goes on. */
+    /**
+     * Ends the waits and fails the queries whose time has expired. If this method throws, the next call continues the
+     * work.
+     */
     void expire() {
         long nowNanos = now();
         for (Answer answer = first(byWaitEnd); answer != null && answer.waitEndNanos <= nowNanos; ) {
@@ -132,18 +145,21 @@ final class Lane {
         }
     }
 
-    /** A reply in the making. */
+    /** A pending query and its future reply. */
     final class Answer {
         private final CompletableFuture<Reply> future = new CompletableFuture<>();
         private final long number;
         private final long deadlineNanos;
 
-        /** When a wait ends. The rest of the time is for the reply's way back. */
+        /**
+         * The time at which the query stops waiting for a change. The rest of its timeout is left for delivering the
+         * reply.
+         */
         private final long waitEndNanos;
 
         private final int places;
 
-        /** The latest wait. While there is one, the answer has its places. Guarded by the lane. */
+        /** The current wait, or null. The query occupies its slots while this is set. Guarded by the lane. */
         private Waiters.@Nullable Wait wait;
 
         private Answer(long number, Duration timeLeft, int places) {
@@ -163,7 +179,7 @@ final class Lane {
 
         private void fail(Throwable failure) {
             future.completeExceptionally(failure);
-            // An error may have kept the future's own callback from doing this.
+            // Release explicitly, because an error may have prevented the future's callback from doing so.
             release();
         }
 
@@ -186,7 +202,8 @@ final class Lane {
             try {
                 worker.execute(() -> run(step));
             } catch (Error error) {
-                // This may be the applier, which must neither stop nor encode a reply. The deadline ends the answer.
+                // Swallow the error: this may be the applier thread, which must not stop or encode a reply. The query
+                // will time out.
                 queued.decrementAndGet();
             }
         }
@@ -207,10 +224,11 @@ final class Lane {
         }
 
         /**
-         * Waits for a change, or replies {@code nothingYet} if the time is up. Called on the worker, which alone takes places.
+         * Waits for a change in the given key ranges, or replies {@code nothingYet} if the waiting time is over. Must
+         * be called on the worker thread, the only one that takes slots.
          *
-         * @return false if the state is outdated
-         * @throws StoreException if the lane has no place left
+         * @return false if {@code seen} is no longer the latest state
+         * @throws StoreException if the lane has no free slots
          */
         boolean maybeWait(State seen, List<Span> spans, Reply nothingYet, Waiters.Listener again) {
             if (now() >= waitEndNanos) {

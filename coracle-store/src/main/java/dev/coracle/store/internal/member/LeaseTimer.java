@@ -21,31 +21,47 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When this member applied each lease's last command, by its own clock. That is later than the holder sent the command, so the
- * time since then has passed for the holder too. None of this is replicated. Thread-safe.
+ * Tracks when leases are due to expire, from the time at which this member applied each lease's last command. That is
+ * after the holder sent the command, so at least as much time has passed for the holder. None of this state is
+ * replicated. Thread-safe.
  */
 final class LeaseTimer {
-    /** Long leases are aged in steps, so that a restart prolongs them by no more than this. */
+    /**
+     * The interval at which elapsed time is recorded in the log for long leases, so that a restart extends them by at
+     * most this much.
+     */
     private static final long STEP_MILLIS = TimeUnit.MINUTES.toMillis(5);
 
-    /** A new leader leaves holders this long, or their TTL, to find it. */
+    /**
+     * The grace period in which a new leader expires no leases, so that holders can find it. A shorter TTL shortens the
+     * period.
+     */
     private static final long GRACE_MILLIS = TimeUnit.SECONDS.toMillis(5);
 
-    /** A lease that was not renewed during this many such periods gets no further one, or changing leaders would keep it for ever. */
+    /**
+     * The number of grace periods that a lease gets without a renewal. Otherwise frequent leader changes would keep it
+     * alive forever.
+     */
     private static final int MAX_GRACE_PERIODS = 3;
 
     static final int MAX_BATCH = 1000;
 
-    /** The order in which leases that are due together end, so that masses of expiring entries keep no lock taken. */
+    /**
+     * The priority of leases that are due at the same time, so that a mass expiry of entries does not delay the release
+     * of locks.
+     */
     private enum Rank {
-        /** It has had a key in the queue of a lock. */
+        /** The lease has had a key in a lock's queue. */
         HOLDER,
         GRANTED,
-        /** A put with a TTL has made it. */
+        /** The lease was created by a put with a TTL. */
         ENTRY
     }
 
-    /** Times count from {@link #originNanos}, so that they can be compared directly. */
+    /**
+     * The timer of one lease. Its times are relative to {@link #originNanos}, so that they can be compared without
+     * overflow.
+     */
     private record Note(
             long id, long stamp, long ttlMillis, long notedNanos, long dueNanos, long earlierGraceNanos, Rank rank) {}
 
@@ -53,13 +69,13 @@ final class LeaseTimer {
     private final long originNanos;
     private final Map<Long, Note> notes = new HashMap<>();
 
-    /** Has each of the {@link #notes} under its rank. */
+    /** The {@link #notes} of each rank, ordered by due time. */
     private final Map<Rank, NavigableSet<Note>> byDue = new EnumMap<>(Rank.class);
 
-    /** The revision whose events were looked at last. Confined to the applier. */
+    /** The last revision whose events were examined. Used only on the applier thread. */
     private long seenRevision;
 
-    /** How long this member has seen leaders within their grace periods, in all. */
+    /** The total time during which this member has seen a leader in its grace period. */
     private long graceNanos;
 
     /** The term of the leader at the last {@link #tick}, or 0 if none was known. */
@@ -77,7 +93,10 @@ final class LeaseTimer {
         }
     }
 
-    /** Notes the leases that a command has stamped or ended, and those with which it has queued for a lock. */
+    /**
+     * Updates the timers of the leases that a command has renewed, aged or ended, and prioritizes those with which it
+     * joined a lock's queue.
+     */
     void note(State state, List<Long> ids) {
         ids.forEach(id -> note(id, state.leases().get(id)));
         if (state.revision() != seenRevision) {
@@ -91,7 +110,7 @@ final class LeaseTimer {
         }
     }
 
-    /** Notes all leases of a restored state. */
+    /** Restarts the timers of all leases after a snapshot was restored. */
     synchronized void restart(State state) {
         notes.clear();
         byDue.values().forEach(NavigableSet::clear);
@@ -116,11 +135,11 @@ final class LeaseTimer {
         }
     }
 
-    /** Lets a lease end before others that are due, because it keeps a lock. */
+    /** Makes a lease expire before other due leases, because it blocks a lock. */
     synchronized void prefer(long id) {
         Note old = notes.get(id);
         if (old != null && old.rank != Rank.HOLDER) {
-            // Added first, so that an Error cannot leave the lease without a timer.
+            // Add before removing, so that an Error cannot leave the lease without a timer.
             add(new Note(
                     id, old.stamp, old.ttlMillis, old.notedNanos, old.dueNanos, old.earlierGraceNanos, Rank.HOLDER));
             ranked(old.rank).remove(old);
@@ -128,7 +147,7 @@ final class LeaseTimer {
     }
 
     private void add(Note note) {
-        Long id = note.id; // Boxed before anything changes.
+        Long id = note.id; // Box first, in case it fails.
         ranked(note.rank).add(note);
         notes.put(id, note);
     }
@@ -137,7 +156,11 @@ final class LeaseTimer {
         return Objects.requireNonNull(byDue.get(rank));
     }
 
-    /** @param term that of the known leader, or 0 if there is none */
+    /**
+     * Tracks leader changes and the time spent in grace periods.
+     *
+     * @param term the term of the known leader, or 0 if no leader is known
+     */
     synchronized void tick(long term) {
         long nowNanos = now();
         if (term != leaderTerm) {
@@ -149,7 +172,10 @@ final class LeaseTimer {
         lastTickNanos = nowNanos;
     }
 
-    /** The next leases to age, for a member that has led for so long. */
+    /**
+     * Returns the next batch of due leases with their elapsed times, for a member that has been the leader for
+     * {@code ledNanos}.
+     */
     synchronized List<Request.Aging> due(long ledNanos) {
         long nowNanos = now();
         List<Request.Aging> due = new ArrayList<>();
@@ -168,7 +194,7 @@ final class LeaseTimer {
         return due;
     }
 
-    /** How long a lease still lasts, as far as this member has seen. */
+    /** Returns the remaining time of a lease, by this member's clock. */
     synchronized Duration remaining(LeaseState lease) {
         Note note = notes.get(lease.id());
         long passedMillis = note == null ? lease.leftMillis() : TimeUnit.NANOSECONDS.toMillis(now() - note.notedNanos);

@@ -7,8 +7,9 @@ import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.State;
 
 /**
- * A bounded room above a heap's limit, in which locks go on while data is refused. It counts from the moment at which this member
- * first finds the store over the limit, so it also exists for a store that an older version has let grow far beyond. Thread-safe.
+ * A limited reserve beyond the heap limit, which keeps locks working while other writes are refused. Usage counts from
+ * when this member first finds the store over the limit, so the reserve also exists if an older version let the store
+ * grow far beyond it. Thread-safe.
  */
 final class LockRoom {
     private static final ByteString PROCESSES = ByteString.copyFromUtf8(Names.PROCESSES);
@@ -16,10 +17,13 @@ final class LockRoom {
 
     private volatile boolean overLimit;
 
-    /** What locks have added since the store went over the limit, less what was deleted. Never negative. Guarded by this. */
+    /**
+     * The bytes that locks have added since the store went over the limit, minus deletions. Never negative. Guarded by
+     * {@code this}.
+     */
     private long takenBytes;
 
-    /** Tells whether a command may use the room, and notes whether the store is over the limit. */
+    /** Returns whether a command may use the reserve, and records whether the store is over the limit. */
     boolean admits(Request request, HeapBudget tightest, State state) {
         if (tightest.freeBytes(state) > 0) {
             overLimit = false;
@@ -32,7 +36,10 @@ final class LockRoom {
         }
     }
 
-    /** Data that was admitted below the limit and arrives above it takes none of the room. */
+    /**
+     * Charges an applied lock command to the reserve, or credits a deletion. Other data that was admitted below the
+     * limit is not charged.
+     */
     void applied(Request request, State before, State after) {
         long growth = after.live().atMost() - before.live().atMost();
         if (overLimit && (growth < 0 || isOfLock(request))) {

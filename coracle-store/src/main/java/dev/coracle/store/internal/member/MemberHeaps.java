@@ -9,15 +9,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The heap that each member stated last, learners included. One that is down keeps it, since it must hold the state when it
- * returns. One that is removed, or whose version states none, does not count. Thread-safe.
+ * Remembers the heap size that each member, including learners, last reported. A member that is down still counts,
+ * since it must hold the state when it returns. Removed members, and those whose version reports no heap size, do not
+ * count. Thread-safe.
  */
 final class MemberHeaps {
     private final long self;
     private final Heap own;
     private final boolean hosted;
 
-    /** Has every member that was asked, also without an answer. */
+    /** The heap of every member that has been asked; {@code Heap.UNKNOWN} if it has never responded. */
     private final Map<Long, Heap> stated = new HashMap<>();
 
     private long sessionBytes;
@@ -29,7 +30,12 @@ final class MemberHeaps {
         this.hosted = hosted;
     }
 
-    /** @param round rises with each question; one that has waited for a silent member may end after a later one */
+    /**
+     * Records the members' reports, unless those of a later round have already arrived.
+     *
+     * @param round the sequence number of the request; a round that waited for an unresponsive member may finish after
+     *     a later one
+     */
     synchronized void note(long round, List<MemberReport> reports) {
         if (round < newestRound) {
             return;
@@ -41,7 +47,7 @@ final class MemberHeaps {
             long id = report.member().id();
             stated.put(id, report.isRunning() ? report.heap() : before.getOrDefault(id, Heap.UNKNOWN));
             if (id == self) {
-                // In whole MiB, so that the limit does not move with each command.
+                // Round down to whole MiB, so that the limit does not change with each command.
                 sessionBytes = report.sessionBytes() >> 20 << 20;
             }
         }

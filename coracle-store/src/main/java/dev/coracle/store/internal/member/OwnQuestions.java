@@ -20,34 +20,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the questions of the process that runs a member: its own state while that keeps up, and otherwise the leader's. A member
- * whose disk hangs or is full still forwards renewals, so its process would block a lock without ever seeing its turn. Thread-safe.
+ * Routes the queries of a process that runs a member: to the local state while the member keeps up, and otherwise to
+ * the leader. A member whose disk hangs or is full still forwards lease renewals, so its process could otherwise block
+ * a lock without ever learning that it is first in the queue. Thread-safe.
  */
 final class OwnQuestions {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** The member is behind if a linearizable read takes longer. */
+    /** The member counts as lagging if a linearizable read takes longer than this. */
     private static final Duration PATIENCE = Duration.ofSeconds(1);
 
     private static final long PROBE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** A read that tells whether the member keeps up, and the term in which it began. */
+    /** A linearizable read that tests whether the member keeps up, with the term and time at which it started. */
     private record Probe(CompletableFuture<?> read, long term, long sentNanos) {}
 
     private final Raft<Request, Reply, ?> raft;
     private final StoreMachine machine;
     private final World world;
 
-    /** The answers that wait for the own state. Invariant: empty while {@link #behind}. Guarded by itself. */
+    /** The long polls that are waiting on the local state. Empty while {@link #behind}. Guarded by itself. */
     private final Set<CompletableFuture<Reply>> polls = new LinkedHashSet<>();
 
-    /** Written by the ticker, under {@link #polls}. */
+    /** Whether the member is lagging. Written by the ticker thread, while it holds the lock on {@link #polls}. */
     private volatile boolean behind;
 
-    /** Whether a read has run out of patience, or {@link #isBehind} was called, since the last probe began. */
+    /** Whether a local read has timed out, or {@link #isBehind} was called, since the last probe started. */
     private volatile boolean doubted;
 
-    /** Confined to the ticker. */
+    /** The current probe, or null. Used only on the ticker thread. */
     private @Nullable Probe probe;
 
     OwnQuestions(Raft<Request, Reply, ?> raft, StoreMachine machine, World world) {
@@ -103,14 +104,17 @@ final class OwnQuestions {
 
     @SuppressWarnings("CollectionUndefinedEquality") // The identity of the future is meant.
     private void forget(CompletableFuture<Reply> answer) {
-        // A poll that is canceled frees its place.
+        // Cancel the poll, to free its slot.
         answer.cancel(false);
         synchronized (polls) {
             polls.remove(answer);
         }
     }
 
-    /** The callers' steps must not run on the thread that answers everybody's questions. */
+    /**
+     * Moves the completion of a query to another thread, so that the caller's steps do not delay the worker that serves
+     * all queries.
+     */
     private CompletableFuture<Reply> offTheWorker(CompletableFuture<Reply> answer) {
         return answer.isDone()
                 ? answer
@@ -118,22 +122,22 @@ final class OwnQuestions {
                         (reply, failure) -> {}, world.threads().dependents());
     }
 
-    /** The result of the last probe. It also asks for the next one. */
+    /** Returns whether the last probe found the member lagging, and requests a new probe. */
     boolean isBehind() {
         doubted = true;
         return behind;
     }
 
-    /** Finds out whether the member keeps up, while that matters. */
+    /** Probes whether the member keeps up, if it was lagging, is suspected of lagging, or has waiting polls. */
     void tick(long nowNanos) {
         Probe last = probe;
         if (last != null) {
-            // One that an error in the framework keeps from ending is forgotten.
+            // Give up on a probe that stays pending far beyond its timeout, which an error in the framework can cause.
             long waitNanos = last.read.isDone() ? PROBE_INTERVAL_NANOS : 3 * PATIENCE.toNanos();
             if (nowNanos - last.sentNanos < waitNanos) {
                 return;
             }
-            // A read also fails during an election, and the leader itself has nobody to ask.
+            // Ignore a failure during an election, and on the leader, which has no other member to fall back on.
             boolean failed = last.read.isCompletedExceptionally() && !raft.isLeader();
             setBehind(failed
                     && (behind || (raft.term() == last.term && raft.leader().isPresent())));
@@ -161,7 +165,7 @@ final class OwnQuestions {
             polls.clear();
             behind = now;
         }
-        // They are asked again, and then go to the leader.
+        // Fail the waiting polls as retryable, so that they are sent again, this time to the leader.
         open.forEach(answer -> answer.completeExceptionally(Refusal.STARTING.exception()));
         if (now) {
             LOG.warn("this process's member does not keep up, so its locks, watches and reads use the leader");

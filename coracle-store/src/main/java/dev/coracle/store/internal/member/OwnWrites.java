@@ -9,20 +9,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Bounds the writes that this member's own process has under way. A follower's {@link GrowthGate} lets them pass, yet their copies
- * take its heap, and no gate sees them again if it is elected while they wait. Thread-safe.
+ * Limits the writes that this member's own process has in flight. A follower's {@link GrowthGate} does not check them,
+ * but their copies use its heap, and no gate checks them later if it is elected while they wait. Thread-safe.
  */
 final class OwnWrites {
     private final GrowthGate gate;
 
-    /** The {@link WriteCost} of the tries that have not ended. */
+    /** The total {@link WriteCost} of the attempts in flight. */
     private final AtomicLong underWay = new AtomicLong();
 
     OwnWrites(GrowthGate gate) {
         this.gate = gate;
     }
 
-    /** Makes a try, or holds it back as a leader does. */
+    /** Sends one attempt of a write, or refuses it as retryable, as a leader would, if too many are in flight. */
     CompletableFuture<Reply> pace(Request request, State state, Supplier<CompletableFuture<Reply>> send) {
         long cost = WriteCost.of(request);
         HeapBudget tightest = cost == 0 ? null : gate.tightest(state);

@@ -23,8 +23,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Answers questions from a member's state. Those that take constant or logarithmic time run on the caller's thread, which may be
- * the applier. Reads, watches and waiters each have a {@link Lane}, so that none of them delays the others.
+ * Serves queries from a member's state. Those that take constant or logarithmic time run on the caller's thread, which
+ * may be the applier thread. Other reads, watches and lock waiters each have their own {@link Lane}, so that they do
+ * not delay each other.
  */
 public final class Questions {
     private static final int FAR_REVISIONS = 1000;
@@ -45,7 +46,7 @@ public final class Questions {
         turns = new Lane("waiters", PollKind.WAITERS.places(), threads, waiters, clock);
     }
 
-    /** The reply, which is a refusal if the question is invalid or the member is overloaded. */
+    /** Runs a query. The reply is a refusal if the query is invalid or the member is overloaded. */
     CompletableFuture<Reply> answer(State state, Request request, Duration timeLeft) {
         try {
             if (request instanceof Request.AwaitTurn turn) {
@@ -74,7 +75,10 @@ public final class Questions {
                 || (request instanceof Request.Read read && onlyFindsKeys(read.txn()));
     }
 
-    /** That is how holds are checked, which would be lost if they waited behind slow reads. */
+    /**
+     * Returns whether a transaction only checks single keys for existence. Lock holds are verified this way, and could
+     * be lost if that waited behind slow reads.
+     */
     private static boolean onlyFindsKeys(Op.Txn txn) {
         return txn.conditions().isEmpty()
                 && txn.success().stream()
@@ -105,7 +109,7 @@ public final class Questions {
     private void awaitTurn(State first, Request.AwaitTurn turn, Lane.Answer answer) {
         for (State state = first; ; state = waiters.state()) {
             List<Span> spans = new ArrayList<>(List.of(Span.of(turn.key())));
-            // On a member that has not applied the put yet, an absent key is not gone.
+            // Decide only after this member has applied the put. Until then, a missing key has not been deleted.
             if (state.revision() >= turn.createRevision()) {
                 KeyValue own = state.keys().get(turn.key());
                 KeyValue before = queues.before(state.history(), state.revision(), turn.queue(), turn.createRevision());
@@ -128,9 +132,9 @@ public final class Questions {
         for (State state = first; ; state = waiters.state()) {
             Reply.Changes changes = Events.read(state, span, cursor, false);
             Request.Cursor next = changes.next();
-            // The watch holds the events of a revision back until it knows that it has them all.
+            // Reply when a partly sent revision is complete, because the watch buffers its events until then.
             boolean endsRevision = cursor.skip() > 0 && next.revision() > cursor.revision();
-            // Progress is reported before a wait, which may be refused.
+            // Report a large advance of the cursor before waiting, because the wait may be refused.
             boolean hasComeFar = next.revision() - from.revision() > farRevisions(state.history());
             if (!changes.events().isEmpty() || next.revision() <= state.revision() || endsRevision || hasComeFar) {
                 answer.complete(changes);
@@ -150,14 +154,17 @@ public final class Questions {
         }
     }
 
-    /** How far a cursor may lag before it is moved. Once the history is being compacted, it must stay well within that. */
+    /**
+     * Returns how many revisions a watch's cursor may lag before a reply advances it. Once compaction has begun, that
+     * must be well within the retained history.
+     */
     private static long farRevisions(History history) {
         return history.compacted() == 0
                 ? FAR_REVISIONS
                 : Math.min(FAR_REVISIONS, (history.newest() - history.oldest()) / 4);
     }
 
-    /** Ends the waits and the answers whose time is up. */
+    /** Ends the waits and fails the queries whose time has expired. */
     void expire() {
         turns.expire();
         watches.expire();

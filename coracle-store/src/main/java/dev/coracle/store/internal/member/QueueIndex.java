@@ -19,19 +19,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds keys in the queue of a lock by their create revision, in logarithmic time. Thread-safe.
+ * Finds keys in a lock's queue by create revision, in logarithmic time. Thread-safe.
  *
- * <p>It is a cache. A long queue is sorted when somebody first asks about it, and each later question moves that order to its
- * own revision by the events in between. So the applier does nothing for it, and keys that nobody queues behind cost nothing.
+ * <p>The index is a cache. A long queue is sorted on its first lookup, and each later lookup updates the order from the
+ * events in between. The applier thread therefore does no work for the index, and queues without waiters cost nothing.
  */
 public final class QueueIndex {
-    /** A queue of up to so many keys is searched without an index. */
+    /** The maximum length of a queue that is searched without an index. */
     static final int SHORT_KEYS = 32;
 
-    /** The most keys of all indexed queues. Each takes 64 bytes. */
+    /** The maximum total number of indexed keys. Each takes 64 bytes. */
     private static final int MAX_KEYS = 65_536;
 
-    /** An index that has not been used for between one and two such periods is dropped. */
+    /** The sweep interval. An index that was not used between two sweeps is dropped. */
     private static final long SWEEP_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private record Place(long createRevision, ByteString key) {
@@ -43,7 +43,7 @@ public final class QueueIndex {
         }
     }
 
-    /** The places of one queue at one revision. */
+    /** The sorted keys of one queue at one revision. */
     private static final class Order {
         final NavigableSet<Place> places = new TreeSet<>(Place.ORDER);
         long revision;
@@ -52,10 +52,13 @@ public final class QueueIndex {
 
     private final Supplier<History> newest;
 
-    /** Least recently used first. An order is taken out while it changes, so an {@link Error} leaves no wrong one. */
+    /**
+     * The index of each queue, least recently used first. An index is removed while it is updated, so that an
+     * {@link Error} cannot leave a corrupt one.
+     */
     private final Map<Span, Order> orders = new LinkedHashMap<>();
 
-    /** At least the number of places in {@link #orders}. */
+    /** An upper bound on the number of keys in {@link #orders}. */
     private int indexedKeys;
 
     private long sweptNanos;
@@ -66,22 +69,28 @@ public final class QueueIndex {
         sweptNanos = nowNanos;
     }
 
-    /** The oldest key of a queue at a revision of the history. Of equally old ones it is the lowest. */
+    /**
+     * Returns the oldest key of a queue at the given revision, or null if the queue is empty. Ties go to the lowest
+     * key.
+     */
     public @Nullable KeyValue first(History history, long revision, Span queue) {
         return find(history, revision, queue, true, Long.MAX_VALUE);
     }
 
-    /** The newest key of a queue that is older than a create revision. Waiting for it alone wakes one waiter a handover. */
+    /**
+     * Returns the newest key of a queue that was created before {@code createRevision}, or null. Each waiter watches
+     * only this predecessor, so a handover wakes one waiter.
+     */
     public @Nullable KeyValue before(History history, long revision, Span queue, long createRevision) {
         return find(history, revision, queue, false, createRevision);
     }
 
-    /** How many keys and events all searches have looked at. */
+    /** Returns the total number of keys and events that lookups have examined. */
     synchronized long visits() {
         return visits;
     }
 
-    /** The oldest or the newest of the keys that were created before {@code limit}. */
+    /** Returns the oldest or the newest of the keys that were created before revision {@code limit}. */
     private @Nullable KeyValue find(History history, long revision, Span queue, boolean oldest, long limit) {
         Keyspace keys = history.keysAt(revision, queue);
         Collection<KeyValue> entries = keys.ascending(queue);
@@ -105,7 +114,7 @@ public final class QueueIndex {
     private Order orderAt(History history, long revision, Span queue, Collection<KeyValue> entries) {
         Order order = orders.remove(queue);
         indexedKeys -= order == null ? 0 : order.places.size();
-        // Another thread may have moved the order beyond the caller's history.
+        // Use the latest history if another thread has advanced the index beyond the caller's history.
         if (order == null
                 || !move(order, order.revision > history.newest() ? newest.get() : history, revision, queue)) {
             order = new Order();
@@ -125,7 +134,10 @@ public final class QueueIndex {
         return order;
     }
 
-    /** Returns false, with the order spoiled, if the events are compacted or sorting anew is cheaper. */
+    /**
+     * Updates an index to the target revision. Returns false, leaving the index unusable, if the events are compacted
+     * or a new sort is cheaper.
+     */
     private boolean move(Order order, History history, long target, Span queue) {
         long low = Math.min(order.revision, target);
         long high = Math.max(order.revision, target);

@@ -6,15 +6,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values by span, where the spans that contain a key are found in logarithmic time each: an interval tree, balanced as a treap.
- * Immutable, so a change that fails halfway leaves no trace.
+ * An interval tree, balanced as a treap, that maps key ranges to values. It finds each range that contains a key in
+ * logarithmic time. Immutable, so an update that fails halfway has no effect.
  */
 final class SpanTree<V> {
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-    /** @param end the first key behind the span, or null if it is unbounded */
+    /**
+     * A key range and its value.
+     *
+     * @param end the exclusive end of the range, or null if the range is unbounded
+     */
     private record Item<V>(ByteString key, @Nullable ByteString end, long id, V value) {
-        /** Looks random, but is the same in each run of a simulation. This is the mixing function of SplitMix64. */
+        /**
+         * Returns a pseudorandom priority that is the same in every run of a simulation. This is the mixing function of
+         * SplitMix64.
+         */
         long priority() {
             long bits = (id ^ (id >>> 30)) * 0xbf58476d1ce4e5b9L;
             bits = (bits ^ (bits >>> 27)) * 0x94d049bb133111ebL;
@@ -28,9 +35,9 @@ final class SpanTree<V> {
     }
 
     /**
-     * Ordered by key and id, and no child has a higher priority than its parent.
+     * A treap node. Nodes are ordered by key and ID, and no child has a higher priority than its parent.
      *
-     * @param reach the highest end in this subtree
+     * @param reach the highest range end in this subtree, or null if that is unbounded
      */
     private record Node<V>(
             Item<V> item,
@@ -56,7 +63,11 @@ final class SpanTree<V> {
         this.root = root;
     }
 
-    /** @param id tells the value from others whose spans begin at the same key */
+    /**
+     * Returns a copy of this tree with a value added.
+     *
+     * @param id distinguishes the value from others whose ranges begin at the same key
+     */
     SpanTree<V> plus(Span span, long id, V value) {
         ByteString end = span.isSingle() ? span.key().concat(ZERO) : span.isUnbounded() ? null : span.end();
         return new SpanTree<>(insert(root, new Item<>(span.key(), end, id, value)));
@@ -66,7 +77,7 @@ final class SpanTree<V> {
         return new SpanTree<>(remove(root, span.key(), id));
     }
 
-    /** Passes on the values whose spans contain a key, and returns how many spans it has looked at. */
+    /** Calls the consumer for each value whose range contains the key, and returns the number of nodes visited. */
     int find(ByteString key, Consumer<V> found) {
         return find(root, key, found);
     }

@@ -24,7 +24,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The store's state machine: it holds the newest {@link State}, and tells the member's timers and waiters of changes. */
+/**
+ * The store's state machine. It holds the latest {@link State}, and notifies the lease timers and waiting queries of
+ * changes.
+ */
 public final class StoreMachine implements QueryableStateMachine<Request, Reply>, WarningSource {
     private final LeaseTimer leases;
     private final Waiters waiters;
@@ -32,13 +35,18 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
     private final EarlierStates earlier;
     private final GrowthGate gate;
 
-    /** Written by the applier thread, after the waiters have it: a machine that is ready has waiters of its cluster. */
+    /**
+     * The latest state. The applier thread sets it after updating the waiters, so they have the right cluster ID once
+     * the machine is ready.
+     */
     private volatile State state = State.empty();
 
-    /** Whether the limit has refused a command, and neither it nor the store's size has changed since. */
+    /**
+     * Whether a command was refused at the size limit, and neither the limit nor the store's size has changed since.
+     */
     private volatile boolean limitRefused;
 
-    /** This member's cluster, and what answers for it. Both are set once, when the member has started. */
+    /** The ID of this member's cluster. Like {@link #questions}, it is set once, when the member has started. */
     private volatile long clusterId;
 
     private volatile @Nullable Questions questions;
@@ -51,7 +59,7 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
         gate = new GrowthGate(earlier);
     }
 
-    /** Sets what a member of a store must have, whatever the application has set. */
+    /** Applies the settings that every member of a store needs, overriding those of the application. */
     public void configure(RaftBuilder<Request, Reply, ?> builder) {
         builder.kind(ClusterKind.STORE)
                 .commandCheck(this::check)
@@ -59,18 +67,18 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
                 .callbackExecutor(Runnable::run);
     }
 
-    /** Lets the machine serve, as soon as its state is bound to this cluster. */
+    /** Enables requests. They are served once the state has the given cluster ID. */
     void open(long cluster, Questions answers) {
         questions = answers;
         clusterId = cluster;
     }
 
-    /** The newest state that this member has applied. */
+    /** Returns the latest state that this member has applied. */
     public State state() {
         return state;
     }
 
-    /** The history for watches in this process. */
+    /** Returns the change feed for watches that are served in this process. */
     public ChangeFeed feed() {
         return feed;
     }
@@ -92,7 +100,7 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
         return new Fullness(newest, gate.tightest(newest), limitRefused);
     }
 
-    /** How much more the store takes, as far as this member knows. */
+    /** Returns the store's capacity, as far as this member knows it. */
     public StoreCapacity capacity() {
         return fullness().capacity();
     }
@@ -107,7 +115,10 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
         return fullness().usage();
     }
 
-    /** Whether revisions can be handed out. In a restored cluster they would repeat before its {@link Request.Begin}. */
+    /**
+     * Returns whether the state has this cluster's ID, so that requests can be served. Until its {@link Request.Begin},
+     * a restored cluster would reuse revisions.
+     */
     public boolean isReady() {
         long cluster = clusterId;
         return cluster != 0 && state.clusterId() == cluster;
@@ -128,7 +139,10 @@ public final class StoreMachine implements QueryableStateMachine<Request, Reply>
                 + " is not known to this version of the store; upgrade all members, or send the request without it");
     }
 
-    /** A leader of a lower level logs what it does not know, and its members apply the rest. So must every other member. */
+    /**
+     * Returns the part of a request that this version applies. A leader at a lower format level logs requests with
+     * unknown fields and applies the known part, so every other member must do the same.
+     */
     private static Request applicable(Request request, EntryInfo entry) {
         if (!(request instanceof Request.Partial partial)) {
             return request;

@@ -16,11 +16,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** A running member of a store. While it leads, it binds the state to its cluster and ages the leases. */
+/** A running member of a store. While it is the leader, it records the cluster ID in the state and expires leases. */
 public final class StoreMember implements Cluster {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** The leader's own commands do no harm twice, so they are soon tried again. */
+    /** The timeout of the leader's own commands. They are idempotent, so they can be retried early. */
     private static final Duration DUTY_TIMEOUT = Duration.ofSeconds(1);
 
     private final Raft<Request, Reply, ?> raft;
@@ -32,17 +32,25 @@ public final class StoreMember implements Cluster {
     private final OwnWrites ownWrites;
     private final OwnQuestions ownQuestions;
 
-    // Confined to the ticker.
+    // Used only on the ticker thread.
     private boolean leads;
     private long leadsSinceNanos;
     private CompletableFuture<?> duty = CompletableFuture.completedFuture(true);
 
-    /** @param raft a member that was started with this machine and {@link StoreMachine#configure} */
+    /**
+     * Starts the store's background work on a running member.
+     *
+     * @param raft a member that was started with this machine and with the settings of {@link StoreMachine#configure}
+     */
     public StoreMember(Raft<Request, Reply, ?> raft, StoreMachine machine, World world) {
         this(raft, machine, world, false);
     }
 
-    /** @param hosted whether the members are replicas of hosts, and so share their heaps with other groups */
+    /**
+     * Starts the store's background work on a running member or replica.
+     *
+     * @param hosted whether the members are replicas on hosts, and therefore share their heaps with other groups
+     */
     StoreMember(Raft<Request, Reply, ?> raft, StoreMachine machine, World world, boolean hosted) {
         this.raft = raft;
         this.machine = machine;
@@ -60,7 +68,10 @@ public final class StoreMember implements Cluster {
         var unused = raft.stopped().thenRun(this::stopWorkers);
     }
 
-    /** The world of a member or a client, whose futures must not wait behind the application's callbacks. */
+    /**
+     * Returns a copy of the world that uses reserved threads, so that the store's futures never wait behind the
+     * application's callbacks.
+     */
     public static World reserved(World world) {
         return new World(
                 world.clock(), world.disk(), world.random(), world.threads().reserved(), world.networks());
@@ -70,12 +81,15 @@ public final class StoreMember implements Cluster {
         return machine;
     }
 
-    /** Whether this member does not apply what its leader commits. That is only checked while somebody keeps asking. */
+    /**
+     * Returns whether this member is failing to apply what the leader commits. The result stays current only while this
+     * method is called regularly.
+     */
     public boolean isBehind() {
         return ownQuestions.isBehind();
     }
 
-    /** How long a lease still lasts, as far as this member has seen. */
+    /** Returns the remaining time of a lease, by this member's clock. */
     public Duration remaining(LeaseState lease) {
         return machine.leases().remaining(lease);
     }

@@ -11,9 +11,15 @@ import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.wire.Wire;
 import org.jspecify.annotations.Nullable;
 
-/** Gives one start of a host's replica its machine and its {@link StoreMember}. The member ends when the replica stops. */
+/**
+ * Runs the store as a group on a host. Each start of a replica gets a new state machine and {@link StoreMember}, which
+ * stops with the replica.
+ */
 public final class StoreService implements GroupService<Request, Reply, StoreMachine> {
-    /** Clients find the group, and its type, under the name of its kind. */
+    /**
+     * The name of the store's group and of its type. It equals the name of the cluster kind, by which clients find the
+     * group.
+     */
     public static final String GROUP = "store";
 
     public static final GroupType<Request, Reply, StoreMachine> TYPE = GroupType.ofService(
@@ -46,7 +52,7 @@ public final class StoreService implements GroupService<Request, Reply, StoreMac
         member = new StoreMember(replica, machine, world, true);
     }
 
-    /** Null until the replica has started. */
+    /** Returns the member, or null until the replica has started. */
     @Nullable
     StoreMember member() {
         return member;

@@ -9,25 +9,28 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The waits for a change in some spans. An event costs logarithmic time for each wait that it ends, and as much if it ends none.
- * Whoever adds waits limits their number and their time. Thread-safe.
+ * Tracks the queries that are waiting for a change in some key ranges. An event takes logarithmic time, plus
+ * logarithmic time for each wait that it ends. Callers must limit the number and duration of waits. Thread-safe.
  */
 final class Waiters {
     /**
-     * Hears, once, that a wait has ended. Called on the applier's or the timer's thread, so it only passes the news on. What it
-     * throws on the applier stops the member.
+     * Is notified once when a wait ends. It is called on the applier or timer thread, so it must only hand off the
+     * work. An exception on the applier thread stops the member.
      */
     interface Listener {
-        /** The spans have had no event from the beginning of the wait up to {@code quietRevision}. */
+        /**
+         * Called when the wait ends. The key ranges had no event from the start of the wait up to
+         * {@code quietRevision}.
+         */
         void onEnd(State state, long quietRevision);
     }
 
-    /** One wait. Two waits are never equal. */
+    /** A registered wait, compared by identity. */
     static final class Wait {
         private final List<Span> spans;
         private final Listener listener;
 
-        /** The id of the first span in the tree. Those of the others follow. */
+        /** The ID of this wait's first key range in the tree. Its other ranges have the following IDs. */
         private final long firstId;
 
         private Wait(List<Span> spans, Listener listener, long firstId) {
@@ -39,12 +42,12 @@ final class Waiters {
 
     private final Set<Wait> all = new LinkedHashSet<>();
 
-    /** The spans of {@link #all}. */
+    /** The waits in {@link #all}, indexed by key range. */
     private SpanTree<Wait> bySpan = new SpanTree<>();
 
     private long nextId;
 
-    /** The state up to which all waits have been compared with the events, and their listeners called. */
+    /** The latest state whose events have been matched against all waits. */
     private State state;
 
     Waiters(State state) {
@@ -55,7 +58,7 @@ final class Waiters {
         return state;
     }
 
-    /** Adds a wait, or returns null if the store has moved on from the state that the caller has looked at. */
+    /** Adds a wait, or returns null if {@code seen} is no longer the latest state. */
     synchronized @Nullable Wait maybeAdd(List<Span> spans, State seen, Listener listener) {
         if (seen.revision() != state.revision() || seen.clusterId() != state.clusterId()) {
             return null;
@@ -70,7 +73,7 @@ final class Waiters {
         return wait;
     }
 
-    /** Removes a wait without telling its listener. Returns false if it has ended before. */
+    /** Removes a wait without notifying its listener. Returns false if the wait had already ended. */
     synchronized boolean remove(Wait wait) {
         if (!all.contains(wait)) {
             return false;
@@ -83,7 +86,7 @@ final class Waiters {
         return all.remove(wait);
     }
 
-    /** Ends the waits that the events of one command concern. */
+    /** Advances to the next state, and ends the waits that its events affect. */
     synchronized void advance(State next, List<Event> events) {
         for (int i = 0; i < events.size() && !all.isEmpty(); i++) {
             Event event = events.get(i);
@@ -92,13 +95,13 @@ final class Waiters {
         state = next;
     }
 
-    /** Ends all waits, because the state has changed without events. */
+    /** Replaces the state and ends all waits, after a change that has no events, such as restoring a snapshot. */
     synchronized void replace(State next) {
         List.copyOf(all).forEach(wait -> end(wait, next, state.revision()));
         state = next;
     }
 
-    /** Ends a wait whose time is up. */
+    /** Ends a wait that has timed out. */
     synchronized void expire(Wait wait) {
         end(wait, state, state.revision());
     }

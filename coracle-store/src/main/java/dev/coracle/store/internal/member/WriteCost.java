@@ -5,20 +5,20 @@ import dev.coracle.store.internal.model.Footprint;
 import dev.coracle.store.internal.model.Request;
 import java.util.List;
 
-/** The most that a command adds to a heap while it is under way, whatever the state. */
+/** Estimates an upper bound on the heap that a command uses while it is in flight, independently of the state. */
 final class WriteCost {
-    /** Keys and values are in the request, in the log's entry and in the state. */
+    /** The number of copies of each key and value: in the request, in the log entry and in the state. */
     static final int COPIES = 3;
 
-    /** A revision in a large store. */
+    /** The heap that one revision takes in a large store. */
     private static final long EVENT_BYTES = 1024;
 
-    /** The digits and the sign of a long. */
+    /** The maximum length of a {@code long} in decimal, including the sign. */
     private static final int NUMBER_BYTES = 20;
 
     private WriteCost() {}
 
-    /** In bytes. Deleting and renewing cost nothing, so they are never refused. */
+    /** Returns the cost of a request in bytes. Deletions and renewals cost nothing, so they are never refused. */
     static long of(Request request) {
         if (request instanceof Request.Write write) {
             return of(write.txn());

@@ -1,4 +1,4 @@
-/** What only members have: the state machine, the questions that wait for it, and the expiry of leases. */
+/** The member side of the store: the state machine, queries and long polls, heap limits, and lease expiry. */
 @NullMarked
 package dev.coracle.store.internal.member;
 

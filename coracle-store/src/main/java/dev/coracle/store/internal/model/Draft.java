@@ -14,7 +14,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
-/** The next state while one request changes it, with at most one new revision. A refusal discards it. */
+/**
+ * Builds the next state while one request is applied, creating at most one revision. The draft is discarded if the
+ * request is refused.
+ */
 final class Draft {
     private final State before;
     private final long index;
@@ -26,7 +29,11 @@ final class Draft {
     private long liveBytes;
     private Footprint live;
 
-    /** @param index the index of the request's entry */
+    /**
+     * Creates a draft that starts from the given state.
+     *
+     * @param index the log index of the request
+     */
     Draft(State before, long index, Reader reader) {
         this.before = before;
         this.index = index;
@@ -37,7 +44,10 @@ final class Draft {
         live = before.live();
     }
 
-    /** The state with all changes. Call it at most once. */
+    /**
+     * Returns the state with all changes, or throws if it would grow beyond the size limit. Must be called at most
+     * once.
+     */
     State commit() {
         long limit = before.limits().liveBytes();
         if (liveBytes > limit && liveBytes > before.liveBytes()) {
@@ -63,7 +73,7 @@ final class Draft {
         return events;
     }
 
-    /** The ids of the leases that were stamped or have ended. */
+    /** Returns the IDs of the leases whose time was updated, or that have ended. */
     List<Long> timedLeases() {
         return timedLeases;
     }
@@ -109,7 +119,7 @@ final class Draft {
     }
 
     private Result.Put put(Op.Put put) {
-        // A key's own lease may have ended in this transaction, so this looks at the draft.
+        // Check the draft's leases, since a lease that a key owned may have ended earlier in this transaction.
         if (put.lease() != 0 && !leases.containsKey(put.lease())) {
             throw State.leaseNotFound(put.lease());
         }
@@ -201,7 +211,11 @@ final class Draft {
         }
     }
 
-    /** @param id 0 for one of the store's choice */
+    /**
+     * Creates a lease.
+     *
+     * @param id the lease's ID, or 0 to let the store choose one
+     */
     LeaseState grant(long id, long ttlMillis, boolean ownedByKey) {
         if (leases.containsKey(id)) {
             throw new StoreException(
@@ -212,7 +226,10 @@ final class Draft {
         return stamp(new LeaseState(id == 0 ? unusedId() : id, ttlMillis, ttlMillis, index, ownedByKey), ttlMillis);
     }
 
-    /** A positive id that looks random. The cluster's id is a part of it, since a restored cluster repeats indexes. */
+    /**
+     * Returns an unused, positive, pseudorandom lease ID. It depends on the cluster ID, because a restored cluster
+     * reuses log indexes.
+     */
     private long unusedId() {
         long id = before.clusterId() + index * 0x9e3779b97f4a7c15L + ((long) timedLeases.size() << 32);
         do {
@@ -221,7 +238,7 @@ final class Draft {
         return id;
     }
 
-    /** Gives a lease so much time from this entry on. */
+    /** Sets the remaining time of a lease, counted from this log entry. */
     LeaseState stamp(LeaseState lease, long leftMillis) {
         LeaseState stamped = lease.withTime(leftMillis, index);
         leases = leases.plus(lease.id(), stamped);
@@ -229,7 +246,7 @@ final class Draft {
         return stamped;
     }
 
-    /** Ends a lease, and deletes its keys in their order. */
+    /** Ends a lease, and deletes its keys in key order. */
     void revoke(LeaseState lease) {
         forget(lease.id());
         for (ByteString key : lease.keys()) {

@@ -9,19 +9,19 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The events of a block of consecutive revisions, or of one large revision, sorted by key. Immutable.
+ * An index, by key, of the events in a block of consecutive revisions or in one large revision. Immutable.
  *
- * <p>A watch that is behind uses it to skip the revisions of other spans. If each watch looked at every event, many watches
- * would fall further behind under load, until their revisions are compacted.
+ * <p>A lagging watch uses it to skip revisions that affect only other key ranges. If each watch examined every event, a
+ * large number of watches would fall further behind under load, until their revisions were compacted.
  */
 final class EventIndex {
-    /** The revisions of a block. Its first revision is a multiple of this. */
+    /** The number of revisions in a block. A block's first revision is a multiple of this number. */
     static final int REVISIONS = 256;
 
-    /** A block with more events is not sorted, because that would hold up the reader's thread. */
+    /** A block with more events than this is not indexed, because sorting would delay the reading thread too long. */
     private static final int MAX_EVENTS = 8192;
 
-    /** Empty if the block has too many events. */
+    /** The events, sorted by key. Empty if the block has too many events to index. */
     private final List<Event> byKey = new ArrayList<>();
 
     /** Indexes {@code count} revisions of one block, from {@code first} on. The history must have all of them. */
@@ -37,7 +37,7 @@ final class EventIndex {
         byKey.sort(Comparator.comparing(EventIndex::key, Span.ORDER));
     }
 
-    /** The positions in the block of the revisions that certainly have no event in a span. */
+    /** Returns the positions in the block of the revisions that are known to have no event in the key range. */
     BitSet untouched(Span span) {
         BitSet untouched = new BitSet(REVISIONS);
         untouched.set(0, REVISIONS, !byKey.isEmpty());
@@ -47,13 +47,13 @@ final class EventIndex {
         return untouched;
     }
 
-    /** Whether an indexed revision may have an event in a span. */
+    /** Returns whether any indexed revision may have an event in the key range. */
     boolean mayTouch(Span span) {
         int first = firstFrom(span.key());
         return byKey.isEmpty() || (first < byKey.size() && span.contains(key(byKey.get(first))));
     }
 
-    /** The position of the first event whose key is not below {@code key}. */
+    /** Returns the position of the first event whose key is at least {@code key}. */
     private int firstFrom(ByteString key) {
         int low = 0;
         int high = byKey.size();

@@ -5,12 +5,18 @@ import dev.coracle.store.Span;
 import java.util.BitSet;
 import java.util.List;
 
-/** One pass of a watch over the history. It skips revisions with the help of the {@link EventIndex}. Not thread-safe. */
+/**
+ * One pass of a watch over the history, which uses the {@link EventIndex} to skip irrelevant revisions. Not
+ * thread-safe.
+ */
 public final class EventScan {
-    /** A watch that is at most so many revisions behind does without the index, which then need not be built. */
+    /** A watch that lags by at most this many revisions does not use the block index, which then need not be built. */
     private static final int NEAR_REVISIONS = 32;
 
-    /** A revision with more events gets an index of its own, since its block may be unfinished or too large for one. */
+    /**
+     * A revision with more events than this gets its own index, since its block may be incomplete or too large to
+     * index.
+     */
     private static final int FEW_EVENTS = 16;
 
     private final History history;
@@ -26,7 +32,7 @@ public final class EventScan {
         this.span = span;
     }
 
-    /** All events of a revision, or none if the index shows that none of them is in the span. */
+    /** Returns all events of a revision, or an empty list if the index shows that none is in the key range. */
     public List<Event> eventsAt(long revision) {
         int position = (int) (revision % EventIndex.REVISIONS);
         if (block != revision - position) {

@@ -7,18 +7,19 @@ import dev.coracle.store.StoreException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads the history for a watch, a page at a time. */
+/** Reads the events for a watch from the history, one page at a time. */
 public final class Events {
-    /** How many events, and how many revisions, one page looks at. */
+    /** The maximum number of events, and of revisions, that are examined for one page. */
     private static final int MAX_VISITS = 50_000;
 
     private Events() {}
 
     /**
-     * The next events of a span. The cursor never moves backwards, also on a member that has not reached it.
+     * Returns the next page of events in a key range. The cursor never moves backward, even on a member that has not
+     * reached it yet.
      *
-     * @param withPrevious whether the events have their previous entries
-     * @throws StoreException if the cursor is behind the history, or of another cluster
+     * @param withPrevious whether each event includes the key's previous entry
+     * @throws StoreException if the cursor's revision is compacted, or the cursor belongs to another cluster
      */
     public static Reply.Changes read(State state, Span span, Request.Cursor from, boolean withPrevious) {
         History history = state.history();

@@ -7,32 +7,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An estimate of what a part of the state takes on a heap of any kind. Unlike the charges against the store's limits, it is no
- * rule of {@code apply} and in no snapshot, so it may change with the classes. {@code FootprintTest} measures them.
+ * An estimate of the heap usage of a part of the state, for any JVM configuration. Unlike the sizes that count against
+ * the store's limits, it does not affect {@code apply} and is not in snapshots, so it may change between versions.
+ * {@code FootprintTest} checks the estimates by measurement.
  *
- * @param narrow the bytes with compressed references
- * @param wide the bytes without
- * @param padding what large arrays waste on top of that in regions of {@link #REGION_BYTES}. Larger regions waste less.
+ * @param narrow the size in bytes with compressed references
+ * @param wide the size in bytes without compressed references
+ * @param padding the extra bytes that large arrays waste in heap regions of {@link #REGION_BYTES}; larger regions waste
+ *     less
  */
 public record Footprint(long narrow, long wide, long padding) {
     public static final Footprint NONE = objects(0, 0);
 
-    /** A lease with its boxed id, its node and its set of keys, and its note in the member's timer. */
+    /** The size of a lease, including its boxed ID, its map node, its key set and its timer. */
     public static final Footprint LEASE = objects(312, 408);
 
     private static final long REGION_BYTES = 1 << 20;
     private static final int ARRAY_HEADER_BYTES = 16;
 
-    /** A node of a lease's set of keys. */
+    /** The size of one node in a lease's key set. */
     private static final Footprint LEASE_NODE = objects(40, 56);
 
-    /** An entry's share of a {@link KeyTree} whose nodes are as empty as they can be. */
+    /** The size of one entry's share of a {@link KeyTree} whose nodes have the minimum fill. */
     private static final Footprint PLACE = objects(28, 38);
 
-    /** A node of a {@link KeyTree} with {@link #USUAL_ITEMS}, without its keys and their hints. */
+    /** The size of a {@link KeyTree} node with {@link #USUAL_ITEMS} items, excluding its key and hint arrays. */
     private static final Footprint NODE = objects(160, 272);
 
-    /** Those arrays, which a node shares with its earlier version unless keys come or go. */
+    /**
+     * The size of a node's key and hint arrays, which it shares with its previous version unless keys are added or
+     * removed.
+     */
     private static final Footprint NODE_KEYS = objects(352, 448);
 
     private static final int USUAL_ITEMS = 24;
@@ -40,22 +45,25 @@ public record Footprint(long narrow, long wide, long padding) {
     private static final Footprint KEY_VALUE = objects(56, 64);
     private static final Footprint BYTE_STRING = objects(24, 24);
 
-    /** An event, with its places in its revision and in an {@link EventIndex}. */
+    /** The size of an event, including the references to it from its revision and an {@link EventIndex}. */
     private static final Footprint EVENT = objects(36, 56);
 
-    /** A revision with its place in the history. Few have a list of events, or a {@link Keyspace}. */
+    /**
+     * The size of a revision, including its slot in the history. Few revisions also have an event list or a
+     * {@link Keyspace}.
+     */
     private static final Footprint REVISION = objects(72, 96);
 
     private static Footprint objects(long narrow, long wide) {
         return new Footprint(narrow, wide, 0);
     }
 
-    /** The bytes on a certain heap. */
+    /** Returns the size in bytes on the given heap. */
     public long on(Heap heap) {
         return (heap.compressedReferences() ? narrow : wide) + (heap.regionBytes() == 0 ? 0 : padding);
     }
 
-    /** The bytes on the heap where they are most. */
+    /** Returns the size in bytes in the worst JVM configuration. */
     public long atMost() {
         return wide + padding;
     }
@@ -72,12 +80,12 @@ public record Footprint(long narrow, long wide, long padding) {
         return new Footprint(narrow * count, wide * count, padding * count);
     }
 
-    /** One of the newest keys, or nothing for null. */
+    /** Returns the size of a current entry, or {@link #NONE} for null. */
     static Footprint ofEntry(@Nullable KeyValue entry) {
         return entry == null ? NONE : ofEntry(entry.key().size(), entry.value().size(), entry.lease() != 0);
     }
 
-    /** A key with its value, and its places in the tree and in its lease. */
+    /** Returns the size of a key and its value, including its share of the tree and of its lease's key set. */
     public static Footprint ofEntry(int keyBytes, int valueBytes, boolean leased) {
         return PLACE.plus(leased ? LEASE_NODE : NONE)
                 .plus(KEY_VALUE)
@@ -86,10 +94,11 @@ public record Footprint(long narrow, long wide, long padding) {
     }
 
     /**
-     * What a revision adds to the history: its events, the entries that they replace, and the paths to them in the tree of the
-     * revision before. The paths count although few revisions have a tree, since readers can bring that many nodes back.
+     * Returns the size that a revision adds to the history: its events, the entries that they replace, and the paths to
+     * those entries in the previous tree. The paths count although few revisions keep a tree, because reads can
+     * recreate that many nodes.
      *
-     * @param keysBefore the size of that tree
+     * @param keysBefore the number of keys in the previous tree
      */
     static Footprint ofRevision(List<Event> events, int keysBefore) {
         Footprint sum = REVISION.plus(ofPaths(events, keysBefore));
@@ -103,7 +112,10 @@ public record Footprint(long narrow, long wide, long padding) {
         return sum;
     }
 
-    /** An event without its previous entry. The versions of a key share its bytes, which its deletion takes over. */
+    /**
+     * Returns the size of an event without its previous entry. All versions of a key share the key's bytes, so only a
+     * deletion is charged for them.
+     */
     static Footprint ofEvent(Event event) {
         return event.isDeletion()
                 ? EVENT.plus(KEY_VALUE).plus(ofBytes(event.entry().key().size()))
@@ -112,14 +124,17 @@ public record Footprint(long narrow, long wide, long padding) {
 
     private static Footprint ofBytes(int length) {
         long array = (ARRAY_HEADER_BYTES + length + 7L) & -8;
-        // No array crosses the border of a region, unless it has all the regions that it touches to itself.
+        // An array either fits within one heap region, or has whole regions to itself.
         long padded = array > REGION_BYTES
                 ? (array + REGION_BYTES - 1) & -REGION_BYTES
                 : REGION_BYTES / (REGION_BYTES / array);
         return BYTE_STRING.plus(new Footprint(array, array, padded - array));
     }
 
-    /** The events between two trees share the nodes that they copy. */
+    /**
+     * Returns the size of the tree paths that the events copy. All events between two kept trees share the copied
+     * nodes.
+     */
     private static Footprint ofPaths(List<Event> events, int keys) {
         long sharing = Math.max(events.size(), History.EVENTS_PER_DERIVED_TREE);
         long nodes = 1;

@@ -11,42 +11,51 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The revisions from the compacted one to the newest, each with its keys and events. Immutable for its readers: all versions
- * share one array, and only the newest version is ever appended to, beyond what the others can see.
+ * The retained revisions of the store, each with its keys and events. Immutable for readers: all versions share one
+ * array, and only the latest version appends to it, beyond the part that the others see.
  *
- * <p>Only a few revisions keep their tree of keys, because the paths of all trees would be most of the garbage collector's work.
- * The others are derived from the events when somebody reads them. That leaves further trees behind, so each part of the history
- * is derived once.
+ * <p>Only a few revisions keep their key tree, because keeping all trees would be most of the garbage collector's work.
+ * The other trees are derived from the events on demand. Deriving caches further trees, so each part of the history is
+ * derived only once.
  */
 public final class History {
-    /** What an event is charged beside its bytes, for its objects and its path through a tree. It is a rule of {@code apply}. */
+    /**
+     * The size that is charged for an event's objects and tree path, in addition to its bytes. It affects
+     * {@code apply}, so all members must use the same value.
+     */
     private static final int EVENT_OVERHEAD_BYTES = 600;
 
-    /** A new revision keeps its tree if so many events have come since the last one that did. */
+    /** A new revision keeps its key tree if this many events have occurred since the last revision that kept one. */
     private static final int EVENTS_PER_KEPT_TREE = 4096;
 
-    /** The same for a revision that a reader passes. */
+    /** When a read derives an old revision, it caches a key tree after every this many events. */
     static final int EVENTS_PER_DERIVED_TREE = 32;
 
     private static final class Revision {
-        /** Set at most once. Invariant: the first revision of an array has it. */
+        /**
+         * The key tree, or null if it has not been kept or derived. Set at most once. The first revision in an array
+         * always has one.
+         */
         volatile @Nullable Keyspace keys;
 
-        /** The only event, or else a list of them. The collector would copy a list of one as well, for each revision. */
+        /**
+         * The revision's single event, or a list if there are several. Omitting the list saves the garbage collector
+         * one object per revision.
+         */
         private final Object events;
 
-        /** The sum of the bytes of all events so far; only differences of it matter. */
+        /** The cumulative size of all events up to this revision. Only differences between revisions are meaningful. */
         final long total;
 
-        /** The same for the {@link Footprint}, without an object of its own. */
+        /** The cumulative {@link Footprint} up to this revision, in three fields to save an object. */
         final long narrow;
 
         final long wide;
         final long padding;
 
         /**
-         * The index of the block that begins here, or else of this revision alone, once a reader has needed it. Readers that race
-         * build equal ones.
+         * The index of the block that starts at this revision, or otherwise of this revision alone. Built on demand;
+         * concurrent readers build equal ones.
          */
         volatile @Nullable EventIndex index;
 
@@ -64,7 +73,10 @@ public final class History {
             return events instanceof Event only ? List.of(only) : (List<Event>) events;
         }
 
-        /** Readers that race go on with the same tree, so that their later trees share its nodes. */
+        /**
+         * Caches a derived key tree unless one is set. Concurrent readers thus continue from the same tree, and their
+         * later trees share its nodes.
+         */
         synchronized void keep(Keyspace derived) {
             if (keys == null) {
                 keys = derived;
@@ -78,10 +90,10 @@ public final class History {
 
     private final Revision[] revisions;
 
-    /** What the events of the array's first revision take. They have no previous entries. */
+    /** The heap usage of the events of the array's first revision, which have no previous entries. */
     private final Footprint first;
 
-    /** The place of the oldest revision in the array. */
+    /** The array index of the oldest revision. */
     private final int start;
 
     private final long oldest;
@@ -90,7 +102,7 @@ public final class History {
 
     private final Keyspace newestKeys;
 
-    /** The events since the last revision that was appended with its tree. */
+    /** The number of events since the last revision that was appended with its key tree. */
     private final int eventsSinceTree;
 
     private History(
@@ -112,7 +124,7 @@ public final class History {
         this.eventsSinceTree = eventsSinceTree;
     }
 
-    /** A history of one revision, whose events have no previous entries. */
+    /** Returns a history with a single revision. The events must have no previous entries. */
     public static History of(long revision, boolean compacted, Keyspace keys, List<Event> events) {
         Revision[] only = {new Revision(keys, events, 0, Footprint.NONE)};
         return new History(only, footprintOf(events), 0, revision, revision, compacted, keys, 0);
@@ -130,38 +142,47 @@ public final class History {
         return newest;
     }
 
-    /** The revision of the last compaction, or 0 if there was none. */
+    /** Returns the revision of the last compaction, or 0 if there has been none. */
     public long compacted() {
         return compacted ? oldest : 0;
     }
 
-    /** The bytes of all revisions but the oldest, which cannot be dropped. */
+    /** Returns the size of all revisions except the oldest, which cannot be dropped. */
     public long bytes() {
         return at(newest).total - at(oldest).total;
     }
 
-    /** What the history keeps on a heap beside the newest keys. */
+    /** Returns the history's heap usage, excluding the current keys. */
     public Footprint footprint() {
         return first.plus(after(revisions[0]));
     }
 
-    /** The part of that which a compaction could release at once. */
+    /** Returns the part of {@link #footprint} that a compaction could free immediately. */
     public Footprint compactable() {
         return after(at(oldest));
     }
 
-    /** The first revision after the oldest whose successors take no more than so many bytes; the newest at most. */
+    /**
+     * Returns the first revision after the oldest whose successors together use at most {@code maxBytes} of heap, or
+     * the newest revision.
+     */
     public long firstWithin(long maxBytes, Heap heap) {
         return firstFrom(
                 Math.min(oldest + 1, newest), revision -> after(revision).on(heap) <= maxBytes);
     }
 
-    /** The first revision that stays while at least an eighth of a limit is written. It is the oldest unless the history is nearly full. */
+    /**
+     * Returns the first revision that survives the writing of another eighth of the history limit. That is the oldest
+     * revision unless the history is nearly full.
+     */
     public long firstLasting(long limitBytes) {
         return firstFrom(oldest, revision -> at(newest).total - revision.total <= limitBytes - limitBytes / 8);
     }
 
-    /** Finds a revision by a condition that also holds for all later ones; the newest at most. */
+    /**
+     * Returns the first revision at or after {@code from} that meets the condition, or the newest revision. This is a
+     * binary search, so the condition must also hold for all later revisions.
+     */
     private long firstFrom(long from, Predicate<Revision> condition) {
         long low = from;
         long high = newest;
@@ -176,7 +197,10 @@ public final class History {
         return low;
     }
 
-    /** What an earlier version of this history keeps on a heap beside this one, roughly and at most. */
+    /**
+     * Returns a rough upper bound on the heap that an earlier version of this history retains in addition to this
+     * version.
+     */
     public long droppedSince(History earlier) {
         long dropped = revisions[0].sum().minus(earlier.revisions[0].sum()).atMost();
         return dropped <= 0 ? 0 : earlier.first.atMost() + dropped;
@@ -186,12 +210,15 @@ public final class History {
         return at(newest).sum().minus(revision.sum());
     }
 
-    /** The keys of a revision from the oldest to the newest. */
+    /** Returns the keys as of a revision, which must be in the history. */
     public Keyspace keysAt(long revision) {
         return revision == newest ? newestKeys : keysAt(revision, Span.all());
     }
 
-    /** Keys that agree with those of such a revision within a span. Outside of it they may be of other revisions. */
+    /**
+     * Returns a keyspace that matches the given revision within a key range. Keys outside the range may be from other
+     * revisions.
+     */
     public Keyspace keysAt(long revision, Span span) {
         int place = placeOf(revision);
         if (revision == newest || (span.isSingle() && isUnchangedSince(revision, span.key()))) {
@@ -217,7 +244,10 @@ public final class History {
         return events < EVENTS_PER_DERIVED_TREE;
     }
 
-    /** Goes back from the newest keys, so that a reader who follows the writes closely leaves no trees behind. */
+    /**
+     * Derives a recent revision by undoing events from the current keys. A reader that closely follows the writes thus
+     * caches no trees.
+     */
     private Keyspace undoTo(int place, Span span) {
         Keyspace keys = newestKeys;
         for (int i = placeOf(newest); i > place; i--) {
@@ -251,12 +281,18 @@ public final class History {
         return keys;
     }
 
-    /** The events of such a revision. Use {@link #visible} before handing one out. */
+    /**
+     * Returns the events of a revision, which must be in the history. Pass each through {@link #visible} before
+     * returning it to a client.
+     */
     public List<Event> eventsAt(long revision) {
         return at(revision).events();
     }
 
-    /** The index of the block that begins at revision {@code first}, or null unless the history has the whole block. */
+    /**
+     * Returns the index of the block that starts at revision {@code first}, or null if the history does not have the
+     * whole block.
+     */
     @Nullable
     EventIndex index(long first) {
         if (first < oldest || newest - first < EventIndex.REVISIONS - 1) {
@@ -265,7 +301,7 @@ public final class History {
         return indexAt(first, EventIndex.REVISIONS);
     }
 
-    /** The index of one revision, or null if a block begins there. */
+    /** Returns the index of a single revision, or null if a block starts at that revision. */
     @Nullable
     EventIndex indexOfOne(long revision) {
         return revision % EventIndex.REVISIONS == 0 ? null : indexAt(revision, 1);
@@ -281,7 +317,10 @@ public final class History {
         return index;
     }
 
-    /** An event of the oldest revision has no previous entry, because a snapshot does not keep that. */
+    /**
+     * Returns an event as clients see it. Events of the oldest revision lose their previous entries, because snapshots
+     * do not store those.
+     */
     public Event visible(Event event) {
         return event.revision() == oldest ? event.withoutPrevious() : event;
     }
@@ -294,7 +333,7 @@ public final class History {
         return start + (int) Objects.checkIndex(revision - oldest, newest - oldest + 1);
     }
 
-    /** Adds the next revision. Call it at most once on each version. */
+    /** Returns a history with the next revision appended. Must be called at most once on each version. */
     public History append(Keyspace keys, List<Event> events) {
         int count = (int) (newest - oldest + 1);
         if (start + count == revisions.length) {
@@ -316,18 +355,18 @@ public final class History {
         return new History(revisions, first, start, oldest, newest + 1, compacted, keys, keepsTree ? 0 : sinceTree);
     }
 
-    /** Drops the revisions before one. */
+    /** Returns a history without the revisions before the given one. */
     History compact(long revision) {
         History rest =
                 new History(revisions, first, placeOf(revision), revision, newest, true, newestKeys, eventsSinceTree);
-        // The array keeps what is dropped in memory, so it is replaced once that is an eighth of the rest.
-        // That happens earlier if no tree has to be derived for it.
+        // The array still refers to the dropped revisions, so copy it once they exceed an eighth of the rest, or a
+        // sixteenth if no key tree has to be derived for the copy.
         long kept = rest.compactable().atMost();
         long allowed = at(revision).keys == null ? kept / 8 : kept / 16;
         return footprint().atMost() - kept > allowed ? rest.withNewArray() : rest;
     }
 
-    /** Drops the oldest revisions until the others have no more than so many bytes. */
+    /** Returns a history from which the oldest revisions are dropped until the rest take at most {@code maxBytes}. */
     History limitedTo(long maxBytes) {
         long revision = oldest;
         while (at(newest).total - at(revision).total > maxBytes) {
@@ -343,7 +382,8 @@ public final class History {
         if (start == 0) {
             return new History(copy, first, 0, oldest, newest, compacted, newestKeys, eventsSinceTree);
         }
-        // Nobody sees the previous entries of the oldest revision, and they may be as large as the whole store.
+        // Drop the previous entries of the oldest revision: clients never see them, and they may be as large as the
+        // store.
         List<Event> events =
                 copy[0].events().stream().map(Event::withoutPrevious).toList();
         copy[0] = new Revision(keysAt(oldest), events, copy[0].total, copy[0].sum());

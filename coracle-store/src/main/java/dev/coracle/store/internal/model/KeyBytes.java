@@ -8,7 +8,10 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Gets at the array of a key, so that the tree and the entry share it. */
+/**
+ * Extracts the backing array of a key's {@link ByteString} without copying, so that the key tree and the entry can
+ * share it.
+ */
 final class KeyBytes extends ByteOutput {
     private final int size;
     private byte @Nullable [] whole;
@@ -17,7 +20,10 @@ final class KeyBytes extends ByteOutput {
         this.size = size;
     }
 
-    /** The bytes of a key, which must not be changed. They are a copy unless the key is one whole array, as each decoded key is. */
+    /**
+     * Returns a key's bytes, which the caller must not modify. They are copied unless the key wraps exactly one array,
+     * as every decoded key does.
+     */
     static byte[] of(ByteString key) {
         KeyBytes bytes = new KeyBytes(key.size());
         try {
@@ -28,7 +34,10 @@ final class KeyBytes extends ByteOutput {
         return bytes.whole == null ? key.toByteArray() : bytes.whole;
     }
 
-    /** Of the arrays that are passed to a {@link ByteOutput}, only those of this method may be kept. */
+    /**
+     * Keeps the array if it is the whole key. Of a {@link ByteOutput}'s methods, only {@code writeLazy} may retain its
+     * argument.
+     */
     @Override
     public void writeLazy(byte[] array, int offset, int length) {
         if (length == size && array.length == size) {

@@ -6,8 +6,9 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Searches the sorted keys of a tree's node through their <em>hints</em>: one array with a prefix that all keys share, and the next
- * eight bytes of each. The keys themselves lie anywhere in the heap, so reading each of them would be a cache miss.
+ * Speeds up the search in a key tree's node with <em>hints</em>: one array that holds the keys' common prefix and the
+ * next eight bytes of each key. The keys themselves are scattered over the heap, so reading each one would be a cache
+ * miss.
  */
 final class KeyHints {
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
@@ -29,7 +30,10 @@ final class KeyHints {
         return hints;
     }
 
-    /** The hints after the key at a place was inserted or removed. Reads no other key unless the prefix must change. */
+    /**
+     * Returns the hints after the key at {@code place} was inserted or removed. Reads the other keys only if the prefix
+     * may change.
+     */
     static byte[] afterChange(byte[] hints, int countBefore, byte[][] keys, int place) {
         int prefix = hints.length - countBefore * Long.BYTES;
         boolean inserted = keys.length > countBefore;
@@ -47,7 +51,7 @@ final class KeyHints {
         return changed;
     }
 
-    /** The place of a key, or else the complement of the place where it belongs. */
+    /** Returns the position of a key, or the bitwise complement of its insertion point if it is absent. */
     static int search(byte[] hints, byte[][] keys, int count, byte[] key) {
         int prefix = hints.length - count * Long.BYTES;
         int byPrefix = Arrays.compareUnsigned(key, 0, Math.min(prefix, key.length), hints, 0, prefix);
@@ -72,7 +76,10 @@ final class KeyHints {
         return ~low;
     }
 
-    /** Fills up with zeros, so a lower hint always means a lower key. */
+    /**
+     * Returns the eight bytes of a key after the prefix, padded with zeros, so that a lower hint always means a lower
+     * key.
+     */
     private static long hintOf(byte[] key, int prefix) {
         long hint = 0;
         for (int i = prefix; i < prefix + Long.BYTES; i++) {

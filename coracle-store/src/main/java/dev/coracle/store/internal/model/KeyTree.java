@@ -9,8 +9,8 @@ import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable B+ tree of entries, in the unsigned order of their keys. Each node is such a tree. A change copies the path to its
- * leaf, and a new value for a key shares all arrays of keys.
+ * An immutable B+ tree of entries, ordered by the unsigned bytes of their keys. Each node is itself a tree. An update
+ * copies the path to its leaf, and one that only changes a value shares all key arrays.
  */
 final class KeyTree {
     static final KeyTree EMPTY = new KeyTree(new byte[0][], new Object[0], true, 0);
@@ -21,10 +21,13 @@ final class KeyTree {
     /** The lowest key of each item, ascending. */
     private final byte[][] keys;
 
-    /** The {@link KeyHints} of those keys. */
+    /** The {@link KeyHints} for {@link #keys}. */
     private final byte[] hints;
 
-    /** The entries of a leaf, or else the children. Invariant: a child has from {@link #MIN_ITEMS} to {@link #MAX_ITEMS}. */
+    /**
+     * The entries of a leaf, or the children of an inner node. Every node but the root has {@link #MIN_ITEMS} to
+     * {@link #MAX_ITEMS} items.
+     */
     private final Object[] items;
 
     private final boolean leaf;
@@ -58,7 +61,7 @@ final class KeyTree {
         return place < 0 ? null : (KeyValue) node.items[place];
     }
 
-    /** The number of entries with lower keys. */
+    /** Returns the number of entries whose keys are lower than the given key. */
     int rank(byte[] key) {
         int rank = 0;
         KeyTree node = this;
@@ -73,7 +76,7 @@ final class KeyTree {
         return rank + (place < 0 ? ~place : place);
     }
 
-    /** A view of the entries whose ranks are at least {@code from} and below {@code to}. */
+    /** Returns a view of the entries with ranks from {@code from}, inclusive, to {@code to}, exclusive. */
     Collection<KeyValue> between(int from, int to, boolean descending) {
         return new AbstractCollection<>() {
             @Override
@@ -99,7 +102,10 @@ final class KeyTree {
         return !root.leaf && root.items.length == 1 ? root.child(0) : root;
     }
 
-    /** The result may have one item too many or too few, which its parent corrects. */
+    /**
+     * Returns this node with a key set or removed. The result may have one item too many or too few, which the parent
+     * corrects.
+     */
     private KeyTree changed(byte[] key, @Nullable KeyValue entry) {
         if (!leaf) {
             int place = placeOfChild(key);
@@ -122,7 +128,7 @@ final class KeyTree {
                 : replace(place, key, entry, size);
     }
 
-    /** This leaf after the entry at a place was inserted or removed. */
+    /** Returns a copy of this leaf after the entry at {@code place} was inserted or removed. */
     private KeyTree withEntries(int place, byte[][] newKeys, Object[] entries) {
         return new KeyTree(newKeys, KeyHints.afterChange(hints, size, newKeys, place), entries, true, entries.length);
     }
@@ -151,7 +157,7 @@ final class KeyTree {
         return new KeyTree(newKeys, newItems, leaf, newSize);
     }
 
-    /** Replaces a range of items by all items of another node of this level. */
+    /** Returns a node in which a range of items is replaced by all items of another node at the same depth. */
     private KeyTree splice(int from, int to, KeyTree other) {
         return new KeyTree(
                 splice(keys, from, to, other.keys),
@@ -204,7 +210,7 @@ final class KeyTree {
         return KeyHints.search(hints, keys, items.length, key);
     }
 
-    /** Walks through ranks, and descends from the root once for each leaf. */
+    /** An iterator over a range of ranks, which descends from the root once per leaf. */
     private static final class Cursor implements Iterator<KeyValue> {
         private final KeyTree root;
         private final int end;

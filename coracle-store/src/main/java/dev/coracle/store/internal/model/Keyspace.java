@@ -8,11 +8,11 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The keys of one revision. Immutable; revisions share all that they have in common. */
+/** The keys and values at one revision. Immutable, and shares its unchanged parts with other revisions. */
 public final class Keyspace {
     public static final Keyspace EMPTY = new Keyspace(KeyTree.EMPTY);
 
-    /** In the order of {@link Span#ORDER}. */
+    /** The entries, sorted by {@link Span#ORDER}. */
     private final KeyTree tree;
 
     private Keyspace(KeyTree tree) {
@@ -27,7 +27,7 @@ public final class Keyspace {
         return tree.get(KeyBytes.of(key));
     }
 
-    /** The entries of a span by ascending key. Finding and counting them takes logarithmic time. */
+    /** Returns the entries of a key range in ascending key order. Finding and counting them takes logarithmic time. */
     public Collection<KeyValue> ascending(Span span) {
         return span.isSingle() ? single(span.key()) : range(span, false);
     }
@@ -49,13 +49,13 @@ public final class Keyspace {
         return tree.between(tree.rank(KeyBytes.of(span.key())), end, descending);
     }
 
-    /** The keys after an event. */
+    /** Returns the keyspace that results from applying an event. */
     public Keyspace after(Event event) {
         KeyValue entry = event.entry();
         return new Keyspace(tree.with(KeyBytes.of(entry.key()), event.isDeletion() ? null : entry));
     }
 
-    /** The keys after those events of a revision that are in a span. */
+    /** Returns the keyspace that results from applying those events that are in the key range. */
     Keyspace after(List<Event> events, Span span) {
         Keyspace keys = this;
         for (Event event : events) {
@@ -64,7 +64,10 @@ public final class Keyspace {
         return keys;
     }
 
-    /** The keys before those events of a revision that are in a span. The events must have their previous entries. */
+    /**
+     * Returns the keyspace that results from undoing those events that are in the key range. The events must have their
+     * previous entries.
+     */
     Keyspace before(List<Event> events, Span span) {
         KeyTree earlier = tree;
         for (int i = events.size() - 1; i >= 0; i--) {

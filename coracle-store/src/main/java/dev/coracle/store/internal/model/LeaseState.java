@@ -7,15 +7,15 @@ import org.pcollections.TreePSet;
 /**
  * A lease in the replicated state.
  *
- * @param leftMillis how long it lasts from its last command on
- * @param stamp the index of that command
- * @param ownedByKey whether a put with a TTL has made it, so that it ends when it has no key left
+ * @param leftMillis the lease's remaining time, as of its last command
+ * @param stamp the log index of the lease's last command
+ * @param ownedByKey whether a put with a TTL created the lease, in which case it ends when it has no key left
  */
 public record LeaseState(
         long id, long ttlMillis, long leftMillis, long stamp, boolean ownedByKey, TreePSet<ByteString> keys) {
     private static final TreePSet<ByteString> NO_KEYS = TreePSet.empty(Span.ORDER);
 
-    /** A lease without keys. */
+    /** Creates a lease without keys. */
     public LeaseState(long id, long ttlMillis, long leftMillis, long stamp, boolean ownedByKey) {
         this(id, ttlMillis, leftMillis, stamp, ownedByKey, NO_KEYS);
     }

@@ -5,9 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Objects;
 
-/** Turns the application's texts into keys. */
+/** Validates and escapes the names of locks, maps and other structures, and defines the prefixes of their keys. */
 public final class Names {
-    // Parts of keys. Processes of all versions must agree on them.
+    // Key prefixes and segments. They must be the same in all versions.
     public static final String READ_WRITE_LOCKS = "rwlock:";
     public static final String READ = "read/";
     public static final String WRITE = "write/";
@@ -22,7 +22,10 @@ public final class Names {
 
     private Names() {}
 
-    /** A text as UTF-8. Unpaired surrogates are refused, since different texts would become the same bytes. */
+    /**
+     * Encodes a string as UTF-8. Rejects unpaired surrogates, since different strings would otherwise get the same
+     * bytes.
+     */
     public static ByteString utf8(String field, String text) {
         if (Objects.requireNonNull(text, field)
                 .codePoints()
@@ -32,7 +35,7 @@ public final class Names {
         return ByteString.copyFromUtf8(text);
     }
 
-    /** The name of a structure, if it has a valid length. */
+    /** Checks that a structure's name has a valid length, and returns the name. */
     public static String check(String name) {
         if (Objects.requireNonNull(name, "name").isEmpty() || name.length() > MAX_NAME_CHARS) {
             throw new IllegalArgumentException(
@@ -41,31 +44,37 @@ public final class Names {
         return name;
     }
 
-    /** The name of a structure, escaped so that its keys lie below those of no other structure. */
+    /** Checks and escapes a structure's name, so that its keys cannot fall under another structure's prefix. */
     public static String escape(String name) {
         return escapePrefix(check(name));
     }
 
-    /** The same for the beginning of a name, which may have any length. */
+    /** Escapes a name or the beginning of one, without checking its length. */
     public static String escapePrefix(String prefix) {
         return prefix.replace("%", "%25").replace("/", "%2F").replace(":", "%3A");
     }
 
-    /** Reverses {@link #escape}. A text that no escaping gives is a name of etcd's clients, and stays as it is. */
+    /**
+     * Reverses {@link #escape}. A string that escaping cannot produce is a name from an etcd client, and is returned
+     * unchanged.
+     */
     public static String unescape(String escaped) {
         String name = escaped.replace("%3A", ":").replace("%2F", "/").replace("%25", "%");
         return escapePrefix(name).equals(escaped) ? name : escaped;
     }
 
-    /** Java's locks and those of etcd's clients have keys whose last part begins with their lease in hex. */
+    /**
+     * Returns whether a key looks like part of a lock's queue. In both Coracle's and etcd's locks, the last segment
+     * begins with the lease ID in hex.
+     */
     public static boolean isQueueKey(ByteString key, long lease) {
         String hex = "/" + Long.toString(lease, 16);
-        // Java's keys go on with a dash and a number.
+        // Allow for the dash and number that follow the lease ID in Coracle's keys.
         int from = Math.max(0, key.size() - hex.length() - 20);
         return key.substring(from).toString(StandardCharsets.ISO_8859_1).contains(hex);
     }
 
-    /** The beginning of a key or a value for a message, in printable ASCII. */
+    /** Quotes the beginning of a key or a value in printable ASCII, for use in messages. */
     public static String quote(ByteString bytes) {
         StringBuilder text = new StringBuilder("\"");
         for (int i = 0; i < Math.min(bytes.size(), MAX_QUOTED_BYTES); i++) {

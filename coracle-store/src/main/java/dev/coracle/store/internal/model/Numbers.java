@@ -4,14 +4,17 @@ import dev.coracle.store.KeyValue;
 import dev.coracle.store.StoreException;
 import java.nio.charset.StandardCharsets;
 
-/** Reads the decimal values of counters. */
+/** Parses the decimal values of counters. */
 public final class Numbers {
-    /** The length of the lowest {@code long}. */
+    /** The length of {@code Long.MIN_VALUE} in decimal. */
     private static final int MAX_CHARS = 20;
 
     private Numbers() {}
 
-    /** The value of an entry, or a refusal. Only ASCII counts: the JDKs of two members may know different digits. */
+    /**
+     * Parses an entry's value as a {@code long}, or throws a {@link StoreException}. Accepts only ASCII digits, since
+     * members' JDKs may recognize different Unicode digits.
+     */
     public static long parse(KeyValue entry) {
         try {
             return Long.parseLong(

@@ -13,21 +13,21 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 
-/** Evaluates the reads and conditions of one request, within a budget that bounds its time and its reply. */
+/** Evaluates the reads and conditions of one request, and enforces limits on its work and on the size of its reply. */
 public final class Reader {
-    /** The most bytes of entries in a reply that must fit a frame. */
+    /** The maximum size of the entries in a reply that must fit in a network frame. */
     static final long MAX_RESULT_BYTES = 8 << 20;
 
-    /** A page of a read, or of events, ends with the entry that takes it beyond this size. */
+    /** The target size of a page of entries or events. A page ends with the first entry that exceeds it. */
     static final long PAGE_BYTES = 1 << 20;
 
-    /** How many keys one request may look at. */
+    /** The maximum number of keys that one request may examine. */
     private static final long MAX_VISITS = 2_000_000;
 
-    /** Comparing so many bytes of values counts as one more key. */
+    /** Comparing this many bytes of values counts as examining one more key. */
     private static final int BYTES_PER_VISIT = 256;
 
-    /** The most that an entry takes in a reply beside its key and value. */
+    /** An upper bound on an entry's size in a reply, excluding its key and value. */
     private static final int ENTRY_OVERHEAD_BYTES = 64;
 
     private final long maxResultBytes;
@@ -40,22 +40,22 @@ public final class Reader {
         this.pageBytes = pageBytes;
     }
 
-    /** For a reply that may travel to another process in one piece. */
+    /** Returns a reader for a reply that may have to be sent to another process as one message. */
     public static Reader bounded() {
         return new Reader(MAX_RESULT_BYTES, Long.MAX_VALUE);
     }
 
-    /** For a reply that stays in this process. */
+    /** Returns a reader for a reply that stays in this process, with the given size limit. */
     public static Reader local(long maxResultBytes) {
         return new Reader(maxResultBytes, Long.MAX_VALUE);
     }
 
-    /** For a read in key order that is cut off after a page. */
+    /** Returns a reader for a read in key order that stops after one page. */
     public static Reader paged() {
         return new Reader(MAX_RESULT_BYTES, PAGE_BYTES);
     }
 
-    /** Runs a valid transaction that cannot write. */
+    /** Runs a read-only transaction, which must already be validated. */
     public Result.Txn read(State state, Op.Txn txn) {
         return new Draft(state, 0, this).run(txn);
     }
@@ -115,7 +115,7 @@ public final class Reader {
     }
 
     private List<KeyValue> sorted(Collection<KeyValue> span, Op.Get get) {
-        // Charged in advance: how many comparisons a sort really makes may differ between the members' JDKs.
+        // Charge an estimate in advance, because the actual number of comparisons may differ between members' JDKs.
         long comparisons =
                 get.sort() == Op.Get.Sort.VALUE ? Integer.SIZE - Integer.numberOfLeadingZeros(span.size()) : 0;
         if (comparisons == 0) {
@@ -131,7 +131,7 @@ public final class Reader {
             case VALUE -> Comparator.comparing(KeyValue::value, Span.ORDER);
         };
         Comparator<KeyValue> order = get.descending() ? ascending.reversed() : ascending;
-        // Close to the budget, the order of the visits decides which refusal comes first.
+        // Take the shortcut only well within the budget: near it, the visiting order decides which refusal is reported.
         if (get.limit() > 0 && get.limit() < span.size() && visits + span.size() <= MAX_VISITS) {
             return firstPassing(span, get, order.thenComparing(KeyValue::key, Span.ORDER));
         }
@@ -142,8 +142,9 @@ public final class Reader {
     }
 
     /**
-     * The first entries that pass the filters, one more than the limit, without sorting the others. The locks of etcd's clients
-     * read their queue like this at each handover. The entries that a walk in this order would skip are charged as visits.
+     * Returns the first {@code limit + 1} entries that pass the filters, without sorting the rest. The locks of etcd's
+     * clients read their queue this way at each handover. Entries that a sorted scan would have skipped are still
+     * charged as visits.
      */
     private List<KeyValue> firstPassing(Collection<KeyValue> span, Op.Get get, Comparator<KeyValue> order) {
         PriorityQueue<KeyValue> lastFirst = new PriorityQueue<>(order.reversed());
@@ -175,19 +176,19 @@ public final class Reader {
                 entry.lease());
     }
 
-    /** Counts an entry as a part of the reply. */
+    /** Charges an entry against the reply's size limit, and returns the entry. */
     KeyValue returned(KeyValue entry) {
         charge(replyBytes(entry));
         return entry;
     }
 
-    /** The keys of a lease, as a part of the reply. */
+    /** Returns the keys of a lease, and charges them against the reply's size limit. */
     public List<ByteString> keysOf(LeaseState lease) {
         lease.keys().forEach(key -> charge(ENTRY_OVERHEAD_BYTES + key.size()));
         return List.copyOf(lease.keys());
     }
 
-    /** The most that an entry takes in a reply. */
+    /** Returns an upper bound on an entry's size in a reply. */
     public static long replyBytes(KeyValue entry) {
         return (long) ENTRY_OVERHEAD_BYTES + entry.key().size() + entry.value().size();
     }

@@ -7,34 +7,37 @@ import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreStatus;
 import java.util.List;
 
-/** What the store's state machine answers to a {@link Request}. */
+/** The response of the store's state machine to a {@link Request}. */
 public sealed interface Reply {
-    /** A refusal. Nothing has changed. */
+    /** The reply to a request that was refused and has changed nothing. */
     record Refused(StoreException.Kind kind, String text) implements Reply {
         public static Refused of(StoreException refusal) {
             return new Refused(refusal.kind(), refusal.getMessage());
         }
     }
 
-    /** A success, with the revision afterwards. */
+    /** The reply to a successful command, with the store's revision after it. */
     record Done(long revision) implements Reply {}
 
-    /** The results of a transaction. */
+    /** The reply to a transaction, with its results. */
     record Ran(long clusterId, Result.Txn result) implements Reply {}
 
-    /** A lease that was granted, renewed or inspected. */
+    /** The reply that describes a granted, renewed or inspected lease. */
     record OfLease(long clusterId, long revision, Lease lease) implements Reply {}
 
-    /** The store's size. */
+    /** The reply to a status query, with the store's size and limits. */
     record Status(StoreStatus status) implements Reply {}
 
-    /** Where a key stands in the queue of a lock. */
+    /** The position of a key in a lock's queue. */
     enum Turn implements Reply {
         WAITING,
         FIRST,
         GONE
     }
 
-    /** Events, possibly none, and where to go on. The last revision is incomplete if the cursor skips events. */
+    /**
+     * A page of events, which may be empty, and the cursor for the next page. If the cursor's {@code skip} is not 0,
+     * the last revision is incomplete.
+     */
     record Changes(List<Event> events, Request.Cursor next) implements Reply {}
 }

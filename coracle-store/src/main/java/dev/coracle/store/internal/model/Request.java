@@ -6,83 +6,86 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreLimits;
 import java.util.List;
 
-/** What members and clients ask of the store's state machine. */
+/** A command or a query for the store's state machine. */
 public sealed interface Request {
-    /** A request that may change the state, and so goes through the log. */
+    /** A request that may change the state, and therefore goes through the log. */
     sealed interface Command extends Request {}
 
-    /** A request that only reads. */
+    /** A read-only request, or query. */
     sealed interface Question extends Request {}
 
     /**
-     * A request whose bytes hold more than this version knows. It is only decoded, and never sent.
+     * A decoded request that has fields unknown to this version. It is never sent.
      *
-     * @param known the request without what is unknown, as release 86047c16 reads it
-     * @param unknown names the first thing that is unknown
+     * @param known the request without the unknown fields, as release 86047c16 reads it
+     * @param unknown a description of the first unknown field
      */
     record Partial(Request known, String unknown) implements Request {}
 
-    /** Runs a transaction. Replies {@link Reply.Ran}. */
+    /** Runs a transaction. The reply is a {@link Reply.Ran}. */
     record Write(Op.Txn txn) implements Command {}
 
-    /** Creates a lease; with the id 0, the store chooses one. Replies {@link Reply.OfLease}. */
+    /** Creates a lease. If the ID is 0, the store chooses one. The reply is a {@link Reply.OfLease}. */
     record Grant(long id, long ttlMillis) implements Command {}
 
-    /** Gives a lease its whole TTL again. Replies {@link Reply.OfLease}. */
+    /** Resets a lease's remaining time to its TTL. The reply is a {@link Reply.OfLease}. */
     record Renew(long id) implements Command {}
 
-    /** Ends a lease. Replies {@link Reply.Done}, like the commands below. */
+    /** Ends a lease and deletes its keys. The reply is a {@link Reply.Done}. */
     record Revoke(long id) implements Command {}
 
-    /** Takes time off leases, and ends those that have none left. */
+    /** Subtracts elapsed time from leases, and expires those that have none left. */
     record Age(List<Aging> leases) implements Command {}
 
     /**
-     * Time that a member has seen pass since it applied a lease's last command.
+     * The time that has passed on a member since it applied a lease's last command.
      *
-     * @param stamp the index of that command. If the lease has had another one since, the time does not count.
+     * @param stamp the log index of that command; the time is ignored if the lease has had a later command
      */
     record Aging(long id, long stamp, long passedMillis) {}
 
-    /** Drops the history before a revision. */
+    /** Drops the history before the given revision. */
     record Compact(long revision) implements Command {}
 
-    /** Binds the state to a cluster. If it belonged to another one, revisions jump, so that none is used twice. */
+    /**
+     * Records the cluster's ID in the state. If the state was restored from another cluster, the revision jumps ahead,
+     * so that none is reused.
+     */
     record Begin(long clusterId) implements Command {}
 
-    /** Changes the limits. */
+    /** Changes the store's size limits. */
     record SetLimits(StoreLimits limits) implements Command {}
 
     /**
-     * Publishes a text about a member, such as where it serves clients.
+     * Publishes a string about a member, such as the address at which it serves clients.
      *
-     * @param members the ids of all members; the texts of others are dropped
+     * @param members the IDs of all current members; the strings of other members are removed
      */
     record Advertise(long member, String text, List<Long> members) implements Command {}
 
-    /** Runs a transaction that cannot write. Replies {@link Reply.Ran}. */
+    /** Runs a read-only transaction. The reply is a {@link Reply.Ran}. */
     record Read(Op.Txn txn) implements Question {}
 
-    /** Reads the first entries of a read in ascending key order, as many as fit a reply. Replies {@link Reply.Ran}. */
+    /** Reads the first page of a key range, in ascending key order. The reply is a {@link Reply.Ran}. */
     record Page(Op.Get get) implements Question {}
 
-    /** Replies {@link Reply.OfLease}. */
+    /** Reads a lease's TTL and remaining time, and optionally its keys. The reply is a {@link Reply.OfLease}. */
     record Inspect(long id, boolean withKeys) implements Question {}
 
-    /** Replies {@link Reply.Status}. */
+    /** Reads the store's size and limits. The reply is a {@link Reply.Status}. */
     record Status() implements Question {}
 
-    /** Waits until a key is the oldest in the span of a lock, or is gone. Replies {@link Reply.Turn}. */
+    /** Waits until a key is the oldest in a lock's queue, or has been deleted. The reply is a {@link Reply.Turn}. */
     record AwaitTurn(Span queue, ByteString key, long createRevision) implements Question {}
 
-    /** Waits for events. Replies {@link Reply.Changes}. */
+    /** Waits for events in a key range. The reply is a {@link Reply.Changes}. */
     record AwaitChanges(Span span, Cursor from) implements Question {}
 
     /**
-     * A place in the history.
+     * A watch's position in the history.
      *
-     * @param clusterId the cluster whose history it is, or 0 for any
-     * @param skip how many of the revision's events, in any span, are already passed
+     * @param clusterId the ID of the cluster that the history belongs to, or 0 for any cluster
+     * @param skip the number of the revision's events, in any key range, that have already been read
      */
     record Cursor(long clusterId, long revision, long skip) {}
 }

@@ -15,12 +15,13 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
- * The whole replicated state at one moment. Immutable, so any thread may read it, and a snapshot only keeps a reference.
+ * The store's entire replicated state at one moment. Immutable, so any thread may read it, and a snapshot needs only a
+ * reference.
  *
- * @param clusterId the cluster that the state is bound to; 0 before the first {@link Request.Begin}
- * @param liveBytes what the newest keys and the leases count against their limit
- * @param live what they take on a heap
- * @param advertisements what the members have published, by id
+ * @param clusterId the ID of the cluster that the state belongs to, or 0 before the first {@link Request.Begin}
+ * @param liveBytes the size of the current keys and leases, as counted against the size limit
+ * @param live the estimated heap usage of the current keys and leases
+ * @param advertisements the strings that the members have published, by member ID
  */
 public record State(
         long clusterId,
@@ -30,7 +31,7 @@ public record State(
         Footprint live,
         StoreLimits limits,
         TreePMap<Long, String> advertisements) {
-    /** What a key or a lease is charged beside its bytes. */
+    /** The fixed size that each key or lease counts against the size limit, in addition to its bytes. */
     public static final int RECORD_OVERHEAD_BYTES = 150;
 
     public static State empty() {
@@ -38,10 +39,10 @@ public record State(
     }
 
     /**
-     * A state from what a snapshot has; the rest is derived.
+     * Creates a state from the contents of a snapshot, and derives the sizes and each lease's keys.
      *
-     * @param leases without their keys
-     * @throws IllegalArgumentException if a key has a lease that is not among them
+     * @param leases the leases, with empty key sets
+     * @throws IllegalArgumentException if a key refers to a lease that is not in the list
      */
     public static State of(
             long clusterId,
@@ -79,12 +80,12 @@ public record State(
         return history.newest();
     }
 
-    /** The newest keys. */
+    /** Returns the keys at the latest revision. */
     public Keyspace keys() {
         return history.keysAt(history.newest());
     }
 
-    /** The lease of an id, or a refusal. */
+    /** Returns the lease with the given ID, or throws a {@link StoreException} if it does not exist. */
     public LeaseState lease(long id) {
         LeaseState lease = leases.get(id);
         if (lease == null) {
@@ -99,7 +100,7 @@ public record State(
                 "lease: " + Long.toHexString(id) + " does not exist, or has ended");
     }
 
-    /** Refuses a revision that the history does not have. */
+    /** Throws a {@link StoreException} if the revision is compacted or does not exist yet. */
     public void requireRevision(long revision) {
         if (revision > revision()) {
             throw new StoreException(
@@ -139,20 +140,20 @@ public record State(
         return new State(clusterId, history, leases, liveBytes, live, limits, TreePMap.fromSortedMap(texts));
     }
 
-    /** What a transaction does to {@link #live}. */
+    /** How a transaction changes the heap usage of the current keys and leases, {@link #live}. */
     public enum Growth {
-        /** No key takes more than before. */
+        /** No key grows. */
         NONE,
-        /** Some keys take more, but others take as much less. */
+        /** Some keys grow, but others shrink by at least as much. */
         TRADED,
-        /** All together take more. */
+        /** The total usage grows. */
         NET
     }
 
     /**
-     * What a transaction would do if it ran now. That takes as long as applying it.
+     * Returns how a transaction would change the heap usage if it ran now. This dry run takes as long as applying it.
      *
-     * @throws StoreException if it would be refused, for another reason than the store's limit
+     * @throws StoreException if the transaction would be refused for a reason other than the size limit
      */
     public Growth growthBy(Op.Txn txn) {
         Validation.check(new Request.Write(txn));

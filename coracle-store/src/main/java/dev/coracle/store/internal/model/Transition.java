@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The effect of one command: its reply, the next state, and what the member must be told. A function of the log alone. */
+/**
+ * Applies one command, and holds the reply, the next state, and the resulting events and lease changes. The outcome
+ * depends only on the log.
+ */
 public final class Transition {
     private final EntryInfo entry;
     private List<Event> events = List.of();
@@ -18,7 +21,7 @@ public final class Transition {
     private State state;
     private Reply reply;
 
-    /** Applies a request to the newest state. Bad input gives a refusal as the reply, and throws nothing. */
+    /** Applies a request to the latest state. Invalid input results in a refusal as the reply, not in an exception. */
     public Transition(State before, Request request, EntryInfo entry) {
         this.entry = entry;
         state = before;
@@ -38,12 +41,12 @@ public final class Transition {
         return reply;
     }
 
-    /** The events of the new revisions, also of those that are compacted already. */
+    /** Returns the events of the new revisions, including those that have already been compacted. */
     public List<Event> events() {
         return events;
     }
 
-    /** The ids of the leases that were stamped or have ended. */
+    /** Returns the IDs of the leases whose time was updated, or that have ended. */
     public List<Long> timedLeases() {
         return timedLeases;
     }
@@ -89,7 +92,7 @@ public final class Transition {
         timedLeases = joined(timedLeases, draft.timedLeases());
     }
 
-    /** Takes over the list of the first draft that has any elements. Most commands have only one draft. */
+    /** Concatenates two lists, reusing one of them. Most commands have only one draft, and so need no copy. */
     private static <T> List<T> joined(List<T> earlier, List<T> next) {
         if (earlier.isEmpty()) {
             return next;
@@ -106,7 +109,7 @@ public final class Transition {
 
     private void age(Request.Aging aging) {
         LeaseState lease = state.leases().get(aging.id());
-        // A deposed leader's command may arrive late, after a renewal that it has not seen.
+        // Ignore a stale stamp: a deposed leader's command may arrive after a renewal that it has not seen.
         if (lease == null || lease.stamp() != aging.stamp() || aging.passedMillis() <= 0) {
             return;
         }
@@ -130,7 +133,8 @@ public final class Transition {
     private void begin(long clusterId) {
         History history = state.history();
         if (state.clusterId() != 0 && state.clusterId() != clusterId) {
-            // The lost cluster may have used any later revision, but not a million a second.
+            // Jump to the time in microseconds. The old cluster may have used later revisions, but not a million per
+            // second.
             long micros = entry.time().map(time -> time.toEpochMilli() * 1000).orElse(0L);
             history = History.of(Math.max(micros, state.revision() + 1), true, state.keys(), List.of());
         }

@@ -12,14 +12,19 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/** The rules for requests that hold whatever the state is. Each method throws a {@link StoreException} if one is broken. */
+/** Validates requests, independently of the state. The checks throw a {@link StoreException} for an invalid request. */
 public final class Validation {
-    /** The longest list of a transaction. It also bounds the nesting. */
+    /**
+     * The maximum number of conditions or operations in one list of a transaction. It also limits the nesting depth.
+     */
     public static final int MAX_OPERATIONS = 128;
 
     public static final long MAX_TTL_MILLIS = 9_000_000_000_000L;
 
-    /** A request must have room for any stored key and more, since a paged read continues behind one. */
+    /**
+     * The maximum size of a stored key. It is below the request limit, because a paged read must be able to send any
+     * key to continue after it.
+     */
     private static final int MAX_KEY_BYTES = 1 << 20;
 
     private static final int MAX_ADVERTISED_CHARS = 4096;
@@ -34,7 +39,10 @@ public final class Validation {
 
     private Validation() {}
 
-    /** A TTL in whole milliseconds, rounded up. Throws {@link IllegalArgumentException}, since it checks an argument. */
+    /**
+     * Validates a TTL argument, and returns it in milliseconds, rounded up. Throws {@link IllegalArgumentException} if
+     * it is out of range.
+     */
     public static long ttlMillis(String field, Duration ttl) {
         if (ttl.isNegative() || ttl.isZero() || ttl.compareTo(Duration.ofMillis(MAX_TTL_MILLIS)) > 0) {
             throw new IllegalArgumentException(
@@ -76,7 +84,9 @@ public final class Validation {
                 || (!txn.failure().isEmpty() && txn.failure().get(0) instanceof Op.Txn);
     }
 
-    /** Whether a branch of a valid transaction has an operation that writes. */
+    /**
+     * Returns whether an operation, or any branch of a transaction, may write. The operation must already be validated.
+     */
     public static boolean mayWrite(Op op) {
         if (op instanceof Op.Txn txn) {
             return mayWrite(txn.success()) || mayWrite(txn.failure());
@@ -154,7 +164,10 @@ public final class Validation {
         }
     }
 
-    /** Collects what an operation may write, and refuses duplicates within it. */
+    /**
+     * Collects the keys that an operation may write, and refuses a transaction that puts a key and also writes it
+     * elsewhere.
+     */
     private static Writes writesOf(Op op) {
         Writes all = Writes.none();
         if (op instanceof Op.Put put) {

@@ -1,4 +1,4 @@
-/** The replicated state of the store and the rules that change it. Nothing here has a clock or a thread. */
+/** The store's replicated state, and the deterministic rules that change it. This package uses no clocks or threads. */
 @NullMarked
 package dev.coracle.store.internal.model;
 

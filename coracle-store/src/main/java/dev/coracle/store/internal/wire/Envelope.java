@@ -16,8 +16,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protobuf message that carries every request and reply. Its kind says which other fields it has, and what its numbers
- * mean.
+ * The protobuf message that carries every request and reply. Its {@code kind} determines which other fields are
+ * present, and what its numbers mean.
  */
 final class Envelope {
     static final int KIND = 1;
@@ -62,7 +62,7 @@ final class Envelope {
         return present(position < bytes.size() ? bytes.get(position) : null, "bytes");
     }
 
-    /** The constant that a number stands for. */
+    /** Returns the enum constant whose ordinal is the number at the given position. */
     <E> E constant(int position, E[] constants) {
         long number = number(position);
         return present(number >= 0 && number < constants.length ? constants[(int) number] : null, "constant");
@@ -92,7 +92,7 @@ final class Envelope {
         }
     }
 
-    /** Empty byte strings are written too, since their position counts. */
+    /** The envelope's codec. It also writes empty byte strings, because they are identified by position. */
     private static final Codec<Envelope> CODEC = new Codec<>(Presence.EXPLICIT) {
         @Override
         protected void write(Envelope message, ProtobufWriter out) throws IOException {

@@ -10,14 +10,19 @@ import static dev.coracle.store.internal.wire.Schema.Field.repeated;
 import static dev.coracle.store.internal.wire.Schema.Field.value;
 
 /**
- * Every kind of request, field and constant of the store, under the level of Coracle that introduced it. Members refuse what
- * is missing here, and a command is sent only after the cluster requires the highest level of what is in it.
+ * Lists every request kind, field and constant of the store under the format level that introduced it. Members refuse
+ * anything that is not listed, and a command is sent only after the cluster requires the highest level that the command
+ * uses.
  *
- * <p>A released level never changes. Add news at the end, after {@code .level(N)} with a level that no release states yet.
- * docs/internals/design-decisions.md has the rules, also those for questions and for applying commands.
+ * <p>A released level must never change. Add new items at the end, after {@code .level(N)} with a level that is not
+ * released yet. docs/internals/design-decisions.md has the full rules, including those for queries and for applying
+ * commands.
  */
 final class Levels {
-    /** The level of the first store, release 86047c16. Every member of a store has it, so it is never required. */
+    /**
+     * The format level of the store's first release, 86047c16. Every member of a store supports it, so it never has to
+     * be required.
+     */
     static final int FIRST = 3;
 
     private Levels() {}

@@ -14,12 +14,12 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Operations as etcd's requests. Fields from 1000 on are Coracle's own. */
+/** Encodes the store's operations as etcd's protobuf requests. Field numbers from 1000 on are Coracle's extensions. */
 public final class OpFormat {
     private static final int PUT_TTL = 1000;
     private static final int OP_ADD = 1000;
 
-    /** The numbers of {@code RangeRequest.SortOrder}. */
+    /** The values of etcd's {@code RangeRequest.SortOrder}, in the order of their numbers. */
     private enum Order {
         NONE,
         ASCEND,
@@ -167,7 +167,10 @@ public final class OpFormat {
         }
     };
 
-    /** The operands share a oneof: the last one counts, and only if it is the target's. */
+    /**
+     * The codec of a condition. Its operands form a protobuf oneof: the last one wins, and is used only if it matches
+     * the target.
+     */
     private static final Codec<Compare> COMPARE = new Codec<>(Presence.IMPLICIT) {
         private static final int FIRST_OPERAND = 4;
 
@@ -256,7 +259,10 @@ public final class OpFormat {
             return new Op.Txn(conditions, success, failure);
         }
 
-        /** One element beyond the limit is enough for {@link Validation} to refuse the list. */
+        /**
+         * Adds an element unless the list already exceeds the limit. One extra element is enough for {@link Validation}
+         * to refuse it.
+         */
         private static <T> void addUnlessTooMany(List<T> list, T element) {
             if (list.size() <= Validation.MAX_OPERATIONS) {
                 list.add(element);
@@ -291,7 +297,7 @@ public final class OpFormat {
         protected Op read(ProtobufReader in) throws CodecException {
             Op op = null;
             for (int number = in.next(); number != 0; number = in.next()) {
-                // Validation refuses what lies deeper than this anyway, so it need not be read.
+                // Skip anything nested deeper than this, since Validation refuses it anyway.
                 switch (depth > Validation.MAX_OPERATIONS ? 0 : number) {
                     case 1 -> op = in.message(GET, "RequestOp.request_range");
                     case 2 -> op = in.message(PUT, "RequestOp.request_put");
@@ -305,6 +311,6 @@ public final class OpFormat {
         }
     }
 
-    /** Stands for an operation that is missing or unknown. It is refused for its empty key. */
+    /** A placeholder for a missing or unknown operation. Validation refuses it, because its key is empty. */
     public static final Op NO_OPERATION = Op.get(Span.of(ByteString.EMPTY));
 }

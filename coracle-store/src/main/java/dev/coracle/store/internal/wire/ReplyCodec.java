@@ -14,7 +14,9 @@ import dev.coracle.store.internal.model.Request;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 
-/** Replies as {@link Envelope}s. Client sessions keep these bytes, so a kind never changes its meaning. */
+/**
+ * Encodes replies as {@link Envelope}s. Client sessions store these bytes, so the meaning of a kind must never change.
+ */
 final class ReplyCodec implements Codec<Reply> {
     private static final int REFUSED = 1;
     private static final int DONE = 2;
@@ -39,8 +41,8 @@ final class ReplyCodec implements Codec<Reply> {
     }
 
     /**
-     * A short cut to the same bytes as those of the envelope, for the usual reply to a put. Every member encodes it for the client's
-     * session, and the envelope measures and writes each of its six messages in turn.
+     * Encodes the usual reply to a put directly, producing the same bytes as the envelope. This is a fast path: every
+     * member encodes the reply for the client's session, and the envelope would measure and write six nested messages.
      */
     private static byte[] encodePut(long clusterId, long revision) {
         int header = 1 + CodedOutputStream.computeUInt64SizeNoTag(revision);
@@ -145,7 +147,7 @@ final class ReplyCodec implements Codec<Reply> {
         };
     }
 
-    /** A newer member's reason is still a refusal. */
+    /** Decodes the reason for a refusal. A reason that only newer members know becomes {@code INVALID}. */
     private static StoreException.Kind readKind(long number) {
         StoreException.Kind[] kinds = StoreException.Kind.values();
         return number >= 0 && number < kinds.length ? kinds[(int) number] : StoreException.Kind.INVALID;

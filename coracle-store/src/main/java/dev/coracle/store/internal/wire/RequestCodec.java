@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** Requests as {@link Envelope}s. Logs keep these bytes, so a kind never changes its meaning. See {@link Levels}. */
+/**
+ * Encodes requests as {@link Envelope}s. Logs store these bytes, so the meaning of a kind must never change. See
+ * {@link Levels}.
+ */
 final class RequestCodec implements Codec.Leveled<Request> {
     static final int WRITE = 1;
     static final int GRANT = 2;

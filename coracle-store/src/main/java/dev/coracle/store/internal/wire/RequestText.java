@@ -11,7 +11,10 @@ import java.util.Locale;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Commands as operators read them in a log. Leases are hexadecimal, as in the keys of locks and in etcdctl. */
+/**
+ * Formats the store's commands as text for operators who inspect a log. Lease IDs are in hex, as in lock keys and in
+ * etcdctl.
+ */
 public final class RequestText {
     private static final int MAX_BYTES_SHOWN = 128;
 
@@ -95,7 +98,7 @@ public final class RequestText {
         return "from " + of(span.key()) + (span.isUnbounded() ? "" : " until " + of(span.end()));
     }
 
-    /** Text in quotes, and anything else in hexadecimal. */
+    /** Formats bytes as a quoted string if they are valid UTF-8, and otherwise in hex. */
     private static String of(ByteString bytes) {
         ByteString shown = bytes.substring(0, Math.min(bytes.size(), MAX_BYTES_SHOWN));
         String text = bytes.isValidUtf8()

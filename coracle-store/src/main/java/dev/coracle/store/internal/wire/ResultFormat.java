@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Results as etcd's responses. */
+/** Encodes the results of operations as etcd's protobuf responses. */
 public final class ResultFormat {
     private static final int OP_ADD = 1000;
 
@@ -77,7 +77,7 @@ public final class ResultFormat {
         }
     };
 
-    /** A {@code ResponseHeader} with nothing but its revision. */
+    /** The codec of a {@code ResponseHeader} that has only a revision. */
     private static final Codec<Long> REVISION = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected void write(Long revision, ProtobufWriter out) throws IOException {
@@ -98,12 +98,12 @@ public final class ResultFormat {
         }
     };
 
-    /** A {@code TxnResponse}. */
+    /** The codec of a {@code TxnResponse}. */
     static final Codec<Result> TXN = new ResponseCodec(4, 0);
 
     private ResultFormat() {}
 
-    /** Writes the fields of the response for a result that follow its header. */
+    /** Writes all fields of a result's etcd response except its header. */
     public static void writeBody(Result result, ProtobufWriter out) throws IOException {
         if (result instanceof Result.Get get) {
             writeEntries(2, get.entries(), out);
@@ -132,7 +132,7 @@ public final class ResultFormat {
 
     private static final Codec<Result> OPERATION = new OperationCodec(0);
 
-    /** A {@code ResponseOp}, whose field's number says the kind of the result. */
+    /** The codec of a {@code ResponseOp}, in which the field number identifies the kind of result. */
     private static final class OperationCodec extends Codec<Result> {
         private final int depth;
 
@@ -174,7 +174,9 @@ public final class ResultFormat {
         }
     }
 
-    /** Writes any response, and reads the one that has the given field in a {@code ResponseOp}. */
+    /**
+     * Writes any kind of response, and reads one kind, which is identified by its field number in a {@code ResponseOp}.
+     */
     private static final class ResponseCodec extends Codec<Result> {
         private final int kind;
         private final int depth;

@@ -15,21 +15,24 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A description of the requests' bytes, with the level of each field. It finds what the codecs skip, since those also read
- * etcd's API. {@link Levels} fills it, and it does not change afterwards.
+ * Describes the wire format of requests, with the format level of each field. It detects unknown fields, which the
+ * codecs skip because they also serve etcd's API. {@link Levels} builds the schema, and it does not change afterward.
  */
 final class Schema {
-    /** Each nested transaction takes two messages. {@link Validation} refuses what is deeper. */
+    /**
+     * The maximum nesting depth of messages, at two per nested transaction. {@link Validation} refuses deeper requests.
+     */
     private static final int MAX_DEPTH = 2 * (Validation.MAX_OPERATIONS + 1);
 
     static final int ANY = Integer.MAX_VALUE;
 
     /**
-     * What a field may hold from a level on. A later level extends a field with another {@code Field} of the same number.
+     * The values that a field may have from a given format level on. A later level extends a field by adding another
+     * {@code Field} with the same number.
      *
-     * @param most how often it may occur; packed numbers count singly
-     * @param constants how many constants its enum has; 0 if it is no enum
-     * @param message the name of the message in it; null if it holds none
+     * @param most the maximum number of occurrences, counting each packed number
+     * @param constants the number of constants if the field is an enum, and otherwise 0
+     * @param message the name of the nested message, or null if the field is not a message
      */
     record Field(
             int level,
@@ -55,18 +58,18 @@ final class Schema {
     }
 
     /**
-     * The result of a scan.
+     * The result of scanning a request.
      *
-     * @param level the highest level among the known fields
-     * @param unknown names the first thing that no level has; null if there is none
+     * @param level the highest format level among the known fields
+     * @param unknown a description of the first field or value that no level has, or null if all are known
      */
     record Found(int level, @Nullable String unknown) {}
 
-    /** A message, with a table of its fields, since every member scans every request. */
+    /** A message type. It has a lookup table of its fields for speed, since every member scans every request. */
     private static final class Message {
         final String name;
 
-        /** In ascending order of their levels. */
+        /** The field declarations, in ascending order of format level. */
         final List<Field> fields = new ArrayList<>();
 
         private @Nullable Slot[] byNumber = {};
@@ -91,9 +94,9 @@ final class Schema {
     }
 
     /**
-     * The first declaration of a field.
+     * The first declaration of a field number in a message.
      *
-     * @param position its place among the fields of its message
+     * @param position the declaration's index in the message's list of fields
      */
     private record Slot(int position, Field field, @Nullable Message nested) {}
 
@@ -101,7 +104,7 @@ final class Schema {
     private final Map<Long, Message> requests = new LinkedHashMap<>();
     private int highestLevel;
 
-    /** Begins a level, to which the following calls add. */
+    /** Starts a format level. The following calls add their fields at that level. */
     Schema level(int level) {
         Check.that(level > highestLevel, "level %d follows %d", level, highestLevel);
         highestLevel = level;
@@ -139,7 +142,10 @@ final class Schema {
         return fields;
     }
 
-    /** Scans the bytes of a request of a kind. It throws nothing, so it cannot stop a member that applies the request. */
+    /**
+     * Scans an encoded request for its format level and for unknown fields. Never throws, so it cannot stop a member
+     * that applies the request.
+     */
     Found scan(long kind, byte[] bytes) {
         Message request = requests.get(kind);
         if (request == null) {
@@ -154,9 +160,9 @@ final class Schema {
         return new Found(scan.level, scan.unknown);
     }
 
-    /** One pass over one request. It is a codec only to get a reader. */
+    /** One scan of one request. It extends {@code Codec} only to get access to a protobuf reader. */
     private static final class Scan extends Codec<Boolean> {
-        /** The message that {@link #read} is called for next. */
+        /** The message type that the next call of {@link #read} scans. */
         private Message next;
 
         private int depth;
@@ -198,7 +204,7 @@ final class Schema {
             return true;
         }
 
-        /** Returns the number of an enum's constant, and otherwise 0. */
+        /** Reads a field's value. Returns the constant's number if the field is an enum, and otherwise 0. */
         private long readValue(ProtobufReader in, Slot slot, String name) throws CodecException {
             if (slot.field.constants > 0) {
                 return in.uint64(name);

@@ -25,16 +25,16 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * The state as a snapshot, independent of the shapes of its trees. Numbers are big-endian; lists and byte strings begin with a
- * 32-bit length.
+ * Reads and writes snapshots of the store's state. The format does not depend on the structure of the key trees.
+ * Numbers are big-endian, and lists and byte strings begin with a 32-bit length.
  *
  * <pre>
  * "CSTO", version 1, cluster id, the two limits, advertisements, leases,
  * oldest revision, whether it is compacted, its keys, its events, the events of each later revision
  * </pre>
  *
- * <p>NB: the framework's {@code SmallRevisions} parses this format up to the oldest revision with code of its own, since the tools
- * run without the store's classes. Change both together; {@code SmallRevisionsTest} covers that.
+ * <p>The framework's {@code SmallRevisions} has its own parser for this format, up to the oldest revision, since the
+ * tools run without the store's classes. Change both together; {@code SmallRevisionsTest} checks that they agree.
  */
 public final class SnapshotFormat {
     private static final int MAGIC = 0x4353544f;
@@ -84,7 +84,10 @@ public final class SnapshotFormat {
         out.drain();
     }
 
-    /** Writes the bulk of a snapshot. A {@link DataOutputStream} would lock its buffer for each number, and copy each value twice. */
+    /**
+     * A buffered writer for entries and events. A {@link DataOutputStream} would lock its buffer for each number, and
+     * copy each value twice.
+     */
     private static final class EntryWriter {
         private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
         private final OutputStream target;
@@ -140,7 +143,7 @@ public final class SnapshotFormat {
         bytes.writeTo(out);
     }
 
-    /** Sums up a snapshot in one line, without holding more than one key at a time. */
+    /** Returns a one-line summary of a snapshot. Holds only one entry in memory at a time. */
     public static String summarize(InputStream source) throws IOException {
         DataInputStream in = open(source);
         try {
@@ -157,7 +160,7 @@ public final class SnapshotFormat {
             for (int i = keys; i > 0; i--) {
                 readEntry(in);
             }
-            // The events of the oldest revision are part of its keys already.
+            // Skip the events of the oldest revision, which its keys already reflect.
             readGrowth(in);
             int later = in.readInt();
             for (int i = 0; i < later; i++) {
@@ -170,7 +173,7 @@ public final class SnapshotFormat {
         }
     }
 
-    /** Reads the events of a revision, and returns how many more keys they create than delete. */
+    /** Reads the events of one revision, and returns the net number of keys that they add. */
     private static int readGrowth(DataInputStream in) throws IOException {
         int growth = 0;
         for (int i = in.readInt(); i > 0; i--) {
@@ -238,7 +241,7 @@ public final class SnapshotFormat {
         List<Event> first = new ArrayList<>();
         for (int i = in.readInt(); i > 0; i--) {
             KeyValue entry = readEntry(in);
-            // The keys have the same entry already, unless it was deleted.
+            // Reuse the entry from the keyspace, unless the event is a deletion.
             first.add(new Event(
                     entry.version() == 0 ? entry : Objects.requireNonNullElse(keys.get(entry.key()), entry), null));
         }
@@ -255,7 +258,10 @@ public final class SnapshotFormat {
         return history;
     }
 
-    /** The versions of a key share its bytes, as they do on the member that has applied them. */
+    /**
+     * Creates the event for an entry. It reuses the previous entry's key bytes, as on a member that applied the
+     * commands.
+     */
     private static Event eventOf(KeyValue entry, Keyspace before) {
         KeyValue old = before.get(entry.key());
         if (old == null) {

@@ -10,26 +10,26 @@ import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.Validation;
 import org.jspecify.annotations.Nullable;
 
-/** The codecs of the store's state machine, and the limit on a request. */
+/** Provides the codecs of the store's requests and replies, and enforces the size limit of requests. */
 public final class Wire {
     public static final Codec<Request> REQUESTS = new RequestCodec(Levels.schema());
     public static final Codec<Reply> REPLIES = new ReplyCodec();
 
-    /** The size of a transaction at most, as in etcd. */
+    /** The maximum encoded size of a transaction, which is the same as in etcd. */
     public static final int MAX_REQUEST_BYTES = 3 << 19;
 
-    /** The same with room for the envelope. */
+    /** The maximum size of a log entry: the largest transaction plus its envelope. */
     public static final int MAX_ENTRY_BYTES = MAX_REQUEST_BYTES + 1024;
 
-    /** The first level whose leaders log nothing that they do not know. */
+    /** The first format level at which leaders refuse requests with unknown fields, instead of logging them. */
     public static final int STRICT_LEVEL = 5;
 
     private Wire() {}
 
     /**
-     * Refuses a request that is invalid or too large. Only one that passes may be encoded.
+     * Refuses a request that is invalid or too large. A request must pass this check before it is encoded.
      *
-     * @return the bytes of its keys and values, roughly
+     * @return the approximate size of the request's keys and values in bytes
      */
     public static int check(Request request) {
         Validation.check(request);
@@ -61,7 +61,10 @@ public final class Wire {
         return size;
     }
 
-    /** The enums that travel are declared in the order of their numbers, which the fixtures hold fast. */
+    /**
+     * Returns an enum constant's number on the wire. The constants are declared in that order, which tests with fixed
+     * bytes enforce.
+     */
     @SuppressWarnings("EnumOrdinal")
     static int numberOf(Enum<?> constant) {
         return constant.ordinal();

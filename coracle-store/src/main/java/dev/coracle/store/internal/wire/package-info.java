@@ -1,4 +1,7 @@
-/** The bytes of requests, replies and snapshots. Operations and their results are etcd's protobuf messages. */
+/**
+ * The binary formats of the store's requests, replies and snapshots. Operations and their results use etcd's protobuf
+ * messages.
+ */
 @NullMarked
 package dev.coracle.store.internal.wire;
 
