@@ -9,26 +9,32 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Logs what publishers and recipients have confirmed, many receipts in one entry. Confined to the leader's worker. */
+/**
+ * Logs the acknowledgements of publishers and recipients, and batches many of them into one entry. Confined to the
+ * leader's worker.
+ */
 final class Acknowledgements {
-    /** The rest after an entry, in which further receipts collect. Nothing but memory waits for them. */
+    /**
+     * The delay after each entry, during which further acknowledgements are batched. The delay only postpones freeing
+     * memory.
+     */
     private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** An entry of this size fits into the log of any group. */
+    /** The maximum size of an entry. It is small enough for the entry size limit of any group. */
     private static final int MAX_BYTES = 3_500;
 
-    /** What an entry has for each address beside its name. */
+    /** The bytes that each address adds to an entry, in addition to its name. */
     private static final int ID_BYTES = 25;
 
     private final Proposals proposals;
     private final EffectThread worker;
 
-    /** In the order of their arrival, so that none is passed over for ever. */
+    /** The acknowledgements that are not logged yet, in order of arrival so that none starves. */
     private final Map<Address, EffectId> unlogged = new LinkedHashMap<>();
 
-    /** The highest mark of any receipt so far. */
+    /** The highest backup mark that any receipt has carried so far. */
     private long mark;
 
     private boolean busy;

@@ -19,16 +19,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a group's record of its recipients in step with the catalogue, on its leader. It resolves and binds the names that exist, and
- * has the messages to deleted groups returned.
+ * Keeps a group's record of its message recipients in sync with the catalogue. On the leader, it resolves and binds the
+ * names of existing groups, and returns the messages to deleted groups.
  *
- * <p>A restored sender does not return them by itself. The recipient may be restored from the same backup next, with some of them applied.
+ * <p>A restored sender does not return such messages automatically, because the recipient may be restored next from the
+ * same backup, with some of the messages already applied.
  */
 public final class AddressBook {
-    /** How many recipients one sweep corrects at once. */
+    /** The maximum number of recipients whose records one sweep corrects. */
     private static final int MAX_CORRECTIONS = 64;
 
-    /** The way to a recipient, and the cluster ids of both ends. */
+    /** The route to a recipient, and the cluster IDs of the sender and the recipient. */
     record Target(Route route, long senderCluster, long recipientCluster) {}
 
     private final EffectState state;
@@ -37,7 +38,10 @@ public final class AddressBook {
     private final EffectThread worker;
     private final long ownCluster;
 
-    /** The number of deleted groups at the last sweep that found nothing. Confined to the worker, like {@link #sweeping}. */
+    /**
+     * The catalogue's count of deleted groups at the last sweep that found nothing to correct. Confined to the worker,
+     * like {@link #sweeping}.
+     */
     private long swept = -1;
 
     private boolean sweeping;
@@ -51,7 +55,10 @@ public final class AddressBook {
         this.ownCluster = ownCluster;
     }
 
-    /** Null if the record of the recipient needs {@link #update} first, or if this group has been replaced or deleted. */
+    /**
+     * Returns the route to an outbox's recipient. Returns null if the recipient's record needs an {@link #update}
+     * first, or if this group has been replaced or deleted.
+     */
     @Nullable
     Target targetOf(Address address) {
         String name = address.name();
@@ -72,7 +79,7 @@ public final class AddressBook {
         return route == null ? null : new Target(route, ownCluster, row.clusterId());
     }
 
-    /** Whether a name still stands for the group with a cluster id. */
+    /** Returns whether a name still refers to the group with the given cluster ID. */
     boolean isCurrent(String group, long cluster) {
         return isCurrent(group, cluster, recipients.catalogue());
     }
@@ -82,13 +89,16 @@ public final class AddressBook {
         return row != null && row.clusterId() == cluster;
     }
 
-    /** Whether messages are meant for this group, and their sender has been neither replaced nor deleted. */
+    /** Returns whether a batch is addressed to this group, and its sender has been neither replaced nor deleted. */
     boolean accepts(MessageBatch batch) {
         return batch.senderCluster() == 0
                 || (batch.recipientCluster() == ownCluster && isCurrent(batch.senderName(), batch.senderCluster()));
     }
 
-    /** Runs {@code next} when the record of another group is up to date. A return to that group then reaches no successor. Thread-safe. */
+    /**
+     * Runs {@code next} once the record of another group is up to date, so that a message returned to that group cannot
+     * reach a later group of the same name. Thread-safe.
+     */
     void bind(String group, long deadlineNanos, Reply<?> reply, Runnable next) {
         String name = GroupNames.setOf(group);
         if (mayHaveMissedDeletion(name)) {
@@ -101,8 +111,9 @@ public final class AddressBook {
     }
 
     /**
-     * Whether an earlier leader may have returned the messages to a deleted group that this host's catalogue still has. That group may still
-     * run, and return them again. A group that this host declares cannot have been deleted.
+     * Returns whether this host's catalogue may still list a deleted group whose messages an earlier leader has already
+     * returned. That group may still be running, and could return the messages again. A group that this host declares
+     * cannot have been deleted.
      */
     private boolean mayHaveMissedDeletion(String name) {
         Binding binding = state.bindingOf(name);
@@ -128,12 +139,12 @@ public final class AddressBook {
         }
     }
 
-    /** Whether this group was restored, and its recipient is gone. Thread-safe. */
+    /** Returns whether this group was restored and the given recipient no longer exists. Thread-safe. */
     boolean awaitsRestore(String group) {
         return awaitsRestore(GroupNames.setOf(group), recipients.catalogue());
     }
 
-    /** Logs what has become of a batch's recipient, or fails if nothing has. */
+    /** Logs that a batch's recipient was created or deleted, or fails if the recipient's record needs no change. */
     void update(EffectState.Batch batch, Reply<Receipt> reply) {
         String name = GroupNames.setOf(batch.address().name());
         CatalogueState known = recipients.catalogue();
@@ -147,7 +158,7 @@ public final class AddressBook {
             propose(correction(name, known), reply);
             return;
         }
-        // This host may not have heard yet that the group was created, or created again.
+        // Catch up first, because this host may not know yet that the group was created or recreated.
         recipients.catchUp(Replies.of(
                 current -> propose(
                         !current.has(name) && isGone(name, batch, current)
@@ -177,7 +188,10 @@ public final class AddressBook {
         }
     }
 
-    /** Null if the record is right, or this catalogue cannot tell. */
+    /**
+     * Returns the entry that corrects a recipient's record, or null if the record is correct or this catalogue is too
+     * old to tell.
+     */
     private @Nullable EffectEntry correction(String name, CatalogueState catalogue) {
         Binding binding = state.bindingOf(name);
         GroupRow first = catalogue.first(name);
@@ -202,8 +216,10 @@ public final class AddressBook {
     }
 
     /**
-     * Hosts that are founded again from the same list get the same cluster id, and number their groups anew. This host knows all groups from before
-     * this one's restore, so an inherited id that is too high stems from such hosts. It is marked as that of another cluster.
+     * Returns whether a binding was made in an earlier cluster with the same cluster ID. Hosts that are bootstrapped
+     * again from the same member list get the same cluster ID, but number their groups from the beginning. This host
+     * knows all groups that existed before this group's restore, so an inherited group ID that is too high must come
+     * from the earlier cluster.
      */
     private boolean isOfEarlierHosts(Binding binding, @Nullable GroupRow first, CatalogueState catalogue) {
         return binding.cluster() == recipients.clusterId()
@@ -215,7 +231,7 @@ public final class AddressBook {
         return new Binding(recipients.clusterId(), first.id(), ownCluster);
     }
 
-    /** Whether the binding may have been made before this group was restored or recovered. */
+    /** Returns whether the binding may have been made before this group was restored or recovered. */
     private boolean isInherited(Binding binding, CatalogueState catalogue) {
         return binding.equals(Binding.NONE)
                 ? isRestored(catalogue.group(state.origin().group()))
@@ -226,7 +242,10 @@ public final class AddressBook {
         return row != null && row.isRestored();
     }
 
-    /** A restored sender goes on with a restored successor: both may be from one backup, and otherwise the recipient finds a gap. */
+    /**
+     * Returns whether the group that a name was bound to has been deleted. A restored sender continues with a restored
+     * recipient of the same name: both may come from one backup, and otherwise the recipient detects a gap.
+     */
     private boolean hasLostRecipient(String name, Binding binding, CatalogueState catalogue) {
         GroupRow first = catalogue.first(name);
         if (binding.equals(Binding.NONE)) {
@@ -236,7 +255,7 @@ public final class AddressBook {
         } else if (first == null) {
             return catalogue.nextGroup() > binding.group();
         }
-        // A shard may be restored alone into a later set, and must not forget its messages to itself.
+        // A single shard may be restored into a newer set, and must keep its messages to itself.
         String own = state.origin().group();
         boolean isOwnSet = GroupNames.setOf(own).equals(name) && isCurrent(own, ownCluster, catalogue);
         return first.id() > binding.group() && !(isInherited(binding, catalogue) && (isRestored(first) || isOwnSet));
@@ -247,7 +266,10 @@ public final class AddressBook {
         return binding != null && isInherited(binding, catalogue) && hasLostRecipient(name, binding, catalogue);
     }
 
-    /** Whether this host knows of so many deletions, and the group has logged all that {@link #sweep} does about them. Thread-safe. */
+    /**
+     * Returns whether this host knows of at least the given number of deletions, and the group has logged all
+     * corrections that {@link #sweep} makes for them. Thread-safe.
+     */
     public boolean hasSwept(long deleted) {
         CatalogueState catalogue = recipients.catalogue();
         return catalogue.deleted() >= deleted
@@ -259,7 +281,10 @@ public final class AddressBook {
                 });
     }
 
-    /** Forgets deleted recipients that have no pending messages too. Otherwise the first message to a successor would be returned. */
+    /**
+     * Removes the records of deleted recipients, including those without pending messages. Otherwise the first message
+     * to a new group of the same name would be returned.
+     */
     void sweep(Runnable again) {
         CatalogueState catalogue = recipients.catalogue();
         if (sweeping || swept == catalogue.deleted() || !recipients.mayBeDeleted()) {
@@ -287,7 +312,10 @@ public final class AddressBook {
                         failure -> worker.schedule(end, proposals.timing().tickNanos())));
     }
 
-    /** In another cluster, the record stays for the restore of the recipient, and any group of its name takes the messages. */
+    /**
+     * Returns whether a deleted recipient's record may be removed. A record from another cluster is kept for a later
+     * restore of the recipient, and any group of that name receives the messages.
+     */
     private boolean mayForget(String name) {
         Binding binding = state.bindingOf(name);
         return binding != null

@@ -14,7 +14,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps commands out of the log until effects have begun, and while the group's effects exceed a limit. */
+/** Delays commands until the group's effects have begun, and refuses commands while the effects exceed a limit. */
 public final class Admission implements CommandGate {
     private final EffectState state;
     private final BeginPolicy beginPolicy;
@@ -28,7 +28,10 @@ public final class Admission implements CommandGate {
     private final boolean isNative;
     private final boolean leaderDecides;
 
-    /** The node's own limit is higher on hosts, to leave room for messages. */
+    /**
+     * The maximum size of a command's entry. On hosts, the node's own limit is higher to allow for the overhead of
+     * messages.
+     */
     private final int maxProposalBytes;
 
     public Admission(
@@ -82,7 +85,9 @@ public final class Admission implements CommandGate {
         }
     }
 
-    /** Fails the reply if there is none, or the group is closed. */
+    /**
+     * Returns whether the group has capacity for a command. Fails the reply if the group is full or is being deleted.
+     */
     private boolean hasRoom(byte[] data, Needs needed, Reply<?> reply) {
         if (closure.refusesCommands()) {
             reply.failed(Closure.REFUSAL);
@@ -95,7 +100,10 @@ public final class Admission implements CommandGate {
         return full == null;
     }
 
-    /** A repetition adds nothing, and must get its result. A new key may take the place of one that has expired. */
+    /**
+     * Returns the limit that refuses a command, or null. A retry with a known idempotency key always passes, because it
+     * adds nothing and must get its result. A new key may replace an expired one.
+     */
     private Limits.@Nullable Part fullFor(byte[] data, Needs needed) {
         Limits.Part full = limits.full(needed.room());
         if (!hasKey(data) || (full == null && !limits.keys.isFull())) {
@@ -113,7 +121,8 @@ public final class Admission implements CommandGate {
             clock.stamp(
                     deadlineNanos, reply, timeMillis -> propose.propose(entryOf(data, timeMillis), timeMillis, reply));
         } else {
-            // Until effects begin, the other members may be too old to tell their time.
+            // Use the local clock unchecked. Until effects begin, the other members may be too old to report their
+            // time.
             propose.propose(data, calendar.timeMillis(), reply);
         }
     }
@@ -127,7 +136,9 @@ public final class Admission implements CommandGate {
         return hasKey(data) ? EffectEntry.Keyed.withExpiry(data, nowMillis + keepKeysMillis) : data;
     }
 
-    /** No other entry of effects comes from outside. */
+    /**
+     * Returns whether an entry has an idempotency key. Keyed commands are the only effect entries that clients send.
+     */
     private boolean hasKey(byte[] data) {
         return isNative && data[0] == Envelope.EFFECTS;
     }

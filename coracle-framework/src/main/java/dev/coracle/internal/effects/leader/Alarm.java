@@ -5,15 +5,18 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
-/** Wakes the leader at a time of the calendar, or before. Thread-safe. */
+/** Wakes the leader's worker at or before a given wall-clock time. Thread-safe. */
 final class Alarm {
-    /** The longest sleep. It bounds the delay when the clock is set forward, and the wake-ups that the worker holds. */
+    /**
+     * The maximum sleep time. It bounds the delay when the clock is set forward, and the number of wake-ups that are
+     * queued on the worker.
+     */
     private static final long MAX_SLEEP_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
     private final Timing timing;
     private final EffectThread worker;
 
-    /** When the worker will wake up, by the monotonic clock; the earliest comes first. Guarded by this. */
+    /** The scheduled wake-up times on the monotonic clock, earliest first. Guarded by this. */
     private final Deque<Long> ringsAtNanos = new ArrayDeque<>();
 
     Alarm(Timing timing, EffectThread worker) {
@@ -25,10 +28,14 @@ final class Alarm {
         ringIn(TimeUnit.MILLISECONDS.toNanos(Math.max(0, Math.min(timeMillis - nowMillis, MAX_SLEEP_MILLIS))), wake);
     }
 
-    /** Does nothing if it will ring earlier, so whoever is woken must set it again. */
+    /**
+     * Schedules a wake-up, unless an earlier one is already scheduled. The woken task must therefore set the alarm
+     * again.
+     */
     synchronized void ringIn(long delayNanos, Runnable wake) {
         long atNanos = timing.nanoTime() + delayNanos;
-        // The calendar has only milliseconds, so the same timer gives slightly different wake-ups.
+        // Ignore differences of up to a millisecond, because the wall clock's resolution gives the same timer slightly
+        // different wake-up times.
         if (ringsAtNanos.isEmpty() || ringsAtNanos.getFirst() - atNanos > TimeUnit.MILLISECONDS.toNanos(1)) {
             ringsAtNanos.addFirst(atNanos);
             worker.schedule(

@@ -4,8 +4,11 @@ import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.Receipt;
 import dev.coracle.node.Reply;
 
-/** Takes the effects of an outbox to their receiver. */
+/** Delivers the effects of an outbox to a publisher or to another group. */
 interface BatchSender {
-    /** Does not block, and replies once, on any thread. A success must cover at least one effect, or empty the outbox. */
+    /**
+     * Sends a batch without blocking, and completes the reply once, on any thread. A successful reply must acknowledge
+     * at least one effect, or the outbox must have been emptied.
+     */
     void send(EffectState.Batch batch, Reply<Receipt> reply);
 }

@@ -16,7 +16,10 @@ import dev.coracle.node.Reply;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Decides when a group's effects begin, and which requests wait for that. Thread-safe. */
+/**
+ * Decides when a group enables effects by logging its {@code Begin} entry, and which requests must wait for that entry.
+ * Thread-safe.
+ */
 public final class BeginPolicy {
     private final EffectState state;
     private final BooleanSupplier hasHistory;
@@ -26,13 +29,16 @@ public final class BeginPolicy {
     private final LogVersion logVersion;
     private final int since;
 
-    /** For a group that only takes messages, and for a copy under a new name. */
+    /** Gives an identity to a group that only receives messages, or to a copy that was restored under a new name. */
     private final BeginProposer identity;
 
-    /** Null unless the machine is an {@code ActiveStateMachine}. */
+    /** Enables the effects of commands; null unless the state machine is an {@code ActiveStateMachine}. */
     private final @Nullable BeginProposer effects;
 
-    /** Whether a command has waited in vain for the members' versions. Later ones do not wait. */
+    /**
+     * True once a command has waited unsuccessfully for all members to have the version that enables effects. Later
+     * commands do not wait.
+     */
     private volatile boolean refused;
 
     public BeginPolicy(
@@ -52,7 +58,8 @@ public final class BeginPolicy {
         this.timing = proposals.timing();
         since = settings.effectsSince;
         Version needed = new Version(Version.EFFECTS.level(), false, since);
-        // A new application must not wait for a member that is down. None of its members can lack the level.
+        // A new application need not wait for a member that is down, because all of its members support the format
+        // level.
         BeginProposer.VersionCheck check = since == 0
                 ? (deadline, reply, next) -> versions.unlessAnyIsOlder(needed, deadline, reply, next)
                 : (deadline, reply, next) -> gate.pass(needed, deadline, reply, next);
@@ -71,7 +78,7 @@ public final class BeginPolicy {
                 false);
     }
 
-    /** Whether the leader may have anything to do. */
+    /** Returns whether the group uses or may use effects, so that its leader may have work to do. */
     boolean isRelevant() {
         return effects != null || state.isUsed();
     }
@@ -80,17 +87,22 @@ public final class BeginPolicy {
         return identity.isApplied();
     }
 
-    /** Runs {@code next} as soon as a command that needs a version may be logged. */
+    /** Runs {@code next} as soon as a command that needs the given version may be logged. */
     void beforeCommand(Version needed, long deadlineNanos, Reply<?> reply, Runnable next) {
         beforeEffects(needed, deadlineNanos, reply, () -> logVersion.await(needed, deadlineNanos, reply, next));
     }
 
-    /** The same in a group that has neither effects nor keys. */
+    /**
+     * Runs {@code next} as soon as a command may be logged in a group that has neither effects nor idempotency keys.
+     */
     void beforePlainCommand(Version needed, long deadlineNanos, Reply<?> reply, Runnable next) {
         logVersion.await(needed, deadlineNanos, reply, next);
     }
 
-    /** Runs {@code next} when an operator's entry may be logged. A copy gets its identity first, so that no hold follows its release. */
+    /**
+     * Runs {@code next} when an operator's entry may be logged. A restored copy first gets its identity, so that the
+     * entry that holds its effects cannot follow the operator's release.
+     */
     void beforeOperator(long deadlineNanos, Reply<?> reply, Runnable next) {
         identity.await(deadlineNanos, reply, () -> logVersion.await(deadlineNanos, reply, next));
     }
@@ -105,8 +117,8 @@ public final class BeginPolicy {
                 || versions.required().application() >= since) {
             effects.await(deadlineNanos, reply, next);
         } else if (!refused && !hasHistory.getAsBoolean()) {
-            // A new cluster of an application that was upgraded elsewhere should not drop the effects of its first
-            // commands.
+            // Try to enable effects first, so that a new cluster of an already upgraded application does not drop the
+            // effects of its first commands.
             effects.await(deadlineNanos, Replies.of(none -> {}, failure -> goOnIfRefused(failure, reply, next)), next);
         } else {
             next.run();
@@ -122,7 +134,9 @@ public final class BeginPolicy {
         }
     }
 
-    /** The same for messages, which a group can only take with an identity. */
+    /**
+     * Runs {@code next} as soon as incoming messages may be logged, which also requires the group to have an identity.
+     */
     void beforeMessages(Version needed, long deadlineNanos, Reply<?> reply, Runnable next) {
         gate.pass(
                 needed,
@@ -131,13 +145,16 @@ public final class BeginPolicy {
                 () -> beforeCommand(needed, deadlineNanos, reply, () -> identity.await(deadlineNanos, reply, next)));
     }
 
-    /** Whether {@link #advance} has nothing left to do. */
+    /** Returns whether {@link #advance} has nothing left to do. */
     boolean isComplete() {
         boolean begun = effects == null ? !state.origin().hasBegun() || identity.isApplied() : effects.isApplied();
         return begun && (!state.origin().hasBegun() || versions.required().covers(Version.EFFECTS));
     }
 
-    /** Makes one try without a request. On hosts, the last step keeps older hosts from joining. */
+    /**
+     * Makes one attempt to enable effects without waiting for a request. On hosts, the last step prevents older hosts
+     * from joining.
+     */
     void advance(Reply<Done> reply) {
         long deadlineNanos = timing.requestDeadlineNanos();
         Runnable done = () -> reply.done(Done.DONE);

@@ -10,9 +10,12 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Logs the entries with which a group's effects begin, also after a restore, and holds requests back until they are applied. Thread-safe. */
+/**
+ * Logs the entries that enable a group's effects, also after a restore, and delays requests until those entries are
+ * applied. Thread-safe.
+ */
 final class BeginProposer {
-    /** Makes sure that all members can apply the entry. */
+    /** Verifies that all members can apply the entry. */
     interface VersionCheck {
         void pass(long deadlineNanos, Reply<?> reply, Runnable next);
     }
@@ -26,7 +29,11 @@ final class BeginProposer {
     private final long clusterId;
     private final boolean active;
 
-    /** @param active whether the commands are to have effects, or the group only needs an identity */
+    /**
+     * Creates the proposer of a group's {@code Begin} entry.
+     *
+     * @param active whether the group's commands have effects; if false, the group only needs an identity
+     */
     BeginProposer(
             EffectState state,
             Proposals proposals,
@@ -42,8 +49,8 @@ final class BeginProposer {
         this.group = group;
         clusterId = identity.clusterId();
         this.active = active;
-        // A cluster's id may follow from its settings, and be the same again after it was wiped. An incarnation is
-        // random.
+        // Mix in the random incarnation, because a cluster ID may be derived from the settings and recur after the
+        // cluster is wiped.
         entries = () -> new EffectEntry.Begin(
                 new SplittableRandom(identity.clusterId() ^ identity.incarnation()).nextLong() | 1,
                 group,
@@ -56,13 +63,16 @@ final class BeginProposer {
         return origin.hasBegunAs(group) && (origin.active() || !active) && !inheritsClosure();
     }
 
-    /** Whether the group was restored from a moment at which it was being deleted. */
+    /** Returns whether the group was restored from a backup that was taken while the group was being deleted. */
     private boolean inheritsClosure() {
         long closed = state.closure().cluster();
         return closed != 0 && closed != clusterId;
     }
 
-    /** Runs {@code next} once the entry is applied, or fails {@code reply} with a certain outcome. */
+    /**
+     * Runs {@code next} once the entry is applied. Otherwise fails {@code reply} with an outcome that says that the
+     * request was not applied.
+     */
     void await(long deadlineNanos, Reply<?> reply, Runnable next) {
         begun.await(deadlineNanos, reply, next);
     }
@@ -71,7 +81,10 @@ final class BeginProposer {
         versions.pass(deadlineNanos, reply, () -> proposals.propose(nextEntry(), deadlineNanos, reply));
     }
 
-    /** A copy is held before it gets its identity, after which nothing else tells it from any other restored group. */
+    /**
+     * Returns the next entry to log. A restored copy is marked as held before it gets its identity, because it could
+     * not be distinguished from other restored groups afterwards.
+     */
     private EffectEntry nextEntry() {
         Origin origin = state.origin();
         if (!origin.isHeldCopy() && origin.isUnreleasedCopy(group, clusterId)) {

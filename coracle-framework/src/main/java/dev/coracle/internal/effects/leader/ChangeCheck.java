@@ -41,7 +41,10 @@ public final class ChangeCheck {
      * @param withholds whether the voter has a mismatch
      */
     record Answer(long agreesAfter, boolean withholds) {
-        /** Only members of level 8 read the application version and the uptime. An uptime of 0 keeps them from stopping if they ran before the digest. */
+        /**
+         * Encodes this response. Only members of level 8 read the application version and the uptime. The uptime is
+         * always 0, so that such a member does not stop itself if it was already running when the digest was logged.
+         */
         byte[] encode(int applicationVersion) {
             return new ByteWriter()
                     .int64(agreesAfter)
@@ -57,7 +60,12 @@ public final class ChangeCheck {
         }
     }
 
-    /** @param participants the voters, and this member even if it is a learner */
+    /**
+     * One round of requests to the voters.
+     *
+     * @param participants the voters, and this member even if it is a learner
+     * @param differing the participants that are known to differ from the log
+     */
     private record Poll(Mismatch mismatch, long membershipIndex, Set<Long> participants, Set<Long> differing) {}
 
     private final ChangeDetector detector;

@@ -22,16 +22,20 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares this member's calendar with those of the others, and gives the result to the {@link EntryClock}. Followers do so too, once
- * for each leader, so that they can settle a later tie. Confined to the timer, but for {@link #answer} and {@link #warnings}.
+ * Compares this member's wall clock with those of the other members, and passes the result to the {@link EntryClock}.
+ * Followers also compare once per leader, so that they can break a later tie. Confined to the timer thread, except for
+ * {@link #answer} and {@link #warnings}.
  */
 public final class ClockCheck {
     private static final long WARNING_MILLIS = 1_000;
 
-    /** The pause between the rounds of a follower in doubt, and of a leader whose status is watched. */
+    /**
+     * The interval between comparisons on a follower whose clock is unconfirmed, and on a leader whose status is being
+     * monitored.
+     */
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** One question to each member. */
+    /** One round of requests for the members' times. */
     private static final class Round {
         final EntryClock.Basis basis;
         final Map<Long, ClockVote.Answer> answers = new TreeMap<>();
@@ -50,13 +54,16 @@ public final class ClockCheck {
     private final ClockHandover handover;
     private final Runnable onChecked;
 
-    /** By how much each member is ahead at least, if that is worth a warning; negative if it is behind. */
+    /**
+     * The minimum amount by which each member's clock is ahead, or behind if negative. Contains only differences that
+     * warrant a warning.
+     */
     private final Map<Long, Long> differences = new ConcurrentSkipListMap<>();
 
     private @Nullable Round latest;
     private volatile ClockVote vote = new ClockVote(false, 0, List.of());
 
-    /** That of the last round in which a majority has agreed with this member. */
+    /** The basis of the last round in which a majority agreed with this member's clock. */
     private volatile EntryClock.@Nullable Basis confirmed;
 
     private volatile boolean statusIsWanted;
@@ -72,7 +79,7 @@ public final class ClockCheck {
         this.onChecked = onChecked;
     }
 
-    /** The reply to {@link CallKind#TIME}. */
+    /** Returns the response to {@link CallKind#TIME}. */
     public byte[] answer() {
         long nowMillis = timing.clock().timeMillis();
         return new ByteWriter().int64(nowMillis).bool(wasConfirmed(nowMillis)).toByteArray();
@@ -103,7 +110,7 @@ public final class ClockCheck {
         return Math.abs(aheadMillis) / 1000 + " s " + (aheadMillis > 0 ? "ahead of" : "behind");
     }
 
-    /** Begins a round, unless one is under way or there is no leader. */
+    /** Starts a round of comparisons, unless one is in progress or there is no leader. */
     public void begin() {
         EntryClock.Basis basis = clock.basis();
         if (basis.lead().leader() == RawNode.NONE || (latest != null && !latest.decided && clock.holds(latest.basis))) {
@@ -171,7 +178,8 @@ public final class ClockCheck {
         long theirs = in.int64("time");
         // Members of level 7 send only the time.
         boolean confirmedThere = reply.length > Long.BYTES && in.bool("confirmed");
-        // The member has read its clock at some moment between the call and the reply.
+        // Use the smallest possible difference, since the member read its clock at an unknown time between the request
+        // and the response.
         long aheadMillis = Math.min(0, theirs - sentMillis) + Math.max(0, theirs - clock.calendarMillisBy(round.basis));
         return new ClockVote.Answer(id, aheadMillis, confirmedThere || wasConfirmed(theirs));
     }
@@ -191,7 +199,10 @@ public final class ClockCheck {
         }
     }
 
-    /** Waits for silent voters for an election timeout. A calendar that was never confirmed always waits for a majority of its group. */
+    /**
+     * Evaluates the responses of a round. Unresponsive voters are awaited for one election timeout. A clock that was
+     * never confirmed always waits for a majority of its group.
+     */
     private void count(Round round) {
         ClockPeers.Choice asked = peers.choose(node.id());
         List<Long> voters = asked.voters();

@@ -7,15 +7,23 @@ import dev.coracle.internal.request.TaskContext;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Passes the leadership on while this member's clock is outvoted. If nobody takes it, the member leads on. Confined to the timer. */
+/**
+ * Transfers leadership while this member's clock disagrees with the majority's. If no other member takes over, this
+ * member remains the leader. Confined to the timer thread.
+ */
 public final class ClockHandover {
-    /** Each try interrupts the group's commands, so the pause after it doubles up to this many election timeouts. */
+    /**
+     * The maximum backoff between transfer attempts, in election timeouts. The backoff doubles because each attempt
+     * interrupts the group's commands.
+     */
     private static final int MAX_PAUSE = 64;
 
     private final Supplier<@Nullable TaskContext> context;
     private final MemberLog log;
 
-    /** For how many election timeouts this member has led with an outvoted clock. */
+    /**
+     * The number of election timeouts for which this member has led with a clock that disagrees with the majority's.
+     */
     private long timeouts;
 
     private int tries;
@@ -25,7 +33,10 @@ public final class ClockHandover {
         this.log = log;
     }
 
-    /** Called once in each election timeout. The first call only waits, since all clocks may just be being set. */
+    /**
+     * Tries to transfer leadership if needed. Called once per election timeout. The first call only waits, because all
+     * clocks may be in the middle of being adjusted.
+     */
     void advance(ClockVote vote) {
         TaskContext local = context.get();
         if (local == null

@@ -10,20 +10,24 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * Chooses with whom a member compares its calendar: usually with its group. Fewer than three voters cannot outvote one, and every restored
- * group begins so. Such a group asks other hosts, if there are enough.
+ * Chooses the peers with which a member compares its wall clock, usually the members of its group. Fewer than three
+ * voters cannot outvote a wrong clock, and every restored group starts with fewer. Such a group asks other hosts
+ * instead, if there are enough.
  */
 public record ClockPeers(Supplier<List<Member>> members, Caller caller, Optional<Hosts> hosts) {
     private static final int MIN_VOTERS = 3;
     private static final int MAX_OTHER_HOSTS = 4;
 
-    /** The way to the hosts of a hosted group. */
+    /** The addresses of the hosts of a hosted group, and the caller that reaches them. */
     public record Hosts(GroupContacts contacts, Caller caller) {}
 
     /**
-     * @param addresses of all who are asked, by id
-     * @param voters those whose answers count
-     * @param areHosts whether they are not of the group, which must then serve without them too
+     * The peers for one comparison of clocks.
+     *
+     * @param addresses the addresses of all peers that are asked, by ID
+     * @param voters the peers whose responses count
+     * @param areHosts whether the peers are hosts outside the group; the group must then also work if they do not
+     *     respond
      */
     record Choice(Map<Long, String> addresses, List<Long> voters, Caller caller, boolean areHosts) {}
 

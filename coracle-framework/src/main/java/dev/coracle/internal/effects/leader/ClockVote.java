@@ -5,21 +5,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the voters' calendars say about this member's.
+ * The result of comparing this member's wall clock with those of the voters.
  *
- * @param confirmed whether a majority agrees with it, and not only this member
- * @param correctionMillis what to add to it to get the majority's time; 0 unless it is outvoted
- * @param successors the voters that have the majority's time, if it is outvoted
+ * @param confirmed whether a majority that includes other members agrees with this member's clock
+ * @param correctionMillis the amount to add to this member's clock to get the majority's time; 0 unless the clock is
+ *     outvoted
+ * @param successors the voters that have the majority's time, if this member's clock is outvoted
  */
 record ClockVote(boolean confirmed, long correctionMillis, List<Long> successors) {
-    /** Calendars that differ by more than this disagree. */
+    /** The maximum difference between two clocks that are considered to agree. */
     static final long FAR_MILLIS = 5_000;
 
     /**
-     * One voter's calendar.
+     * One voter's clock reading.
      *
-     * @param aheadMillis by how much it is at least ahead of this member's; negative if it is behind
-     * @param wasConfirmed whether a majority has agreed with that time earlier
+     * @param aheadMillis the minimum amount by which the voter's clock is ahead of this member's; negative if it is
+     *     behind
+     * @param wasConfirmed whether a majority has previously agreed with that clock
      */
     record Answer(long id, long aheadMillis, boolean wasConfirmed) {
         boolean isNear(long millis) {
@@ -28,9 +30,10 @@ record ClockVote(boolean confirmed, long correctionMillis, List<Long> successors
     }
 
     /**
-     * All members choose the same reference from the same calendars. So no successor is outvoted, and leadership does not go back and forth.
+     * Evaluates the voters' clocks. All members choose the same reference time from the same clocks, so a successor is
+     * never outvoted, and leadership does not move back and forth.
      *
-     * @param answers those of the voters that have answered, including this member if it votes
+     * @param answers the responses of the voters, including this member if it is a voter
      */
     static ClockVote of(List<Answer> answers, int voters) {
         if (near(0, answers).size() > voters / 2) {
@@ -46,7 +49,10 @@ record ClockVote(boolean confirmed, long correctionMillis, List<Long> successors
                 : new ClockVote(false, right.aheadMillis, near(right.aheadMillis, answers));
     }
 
-    /** The time of a majority; else that of an earlier one, as when one of three is down; else the median, if there is one. */
+    /**
+     * Returns the reference clock: that of a majority; otherwise one that a majority confirmed earlier, as when one of
+     * three voters is down; otherwise the median. Returns null if there is none.
+     */
     private static @Nullable Answer referenceOf(List<Answer> sorted, int voters) {
         List<Answer> best = sorted.stream()
                 .filter(answer -> near(answer.aheadMillis, sorted).size() > voters / 2)

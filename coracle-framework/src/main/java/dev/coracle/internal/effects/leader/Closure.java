@@ -9,8 +9,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Closes a group before its deletion, so that its effects can leave: first to commands, and then to timers and messages too. The closure ends
- * by itself, in case the deleting host fails. From level 8 on the log has the second step, which then also binds the next leader. Thread-safe.
+ * Fences a group before its deletion so that its effects can drain: the group first refuses commands, and then timers
+ * and messages too. The fence expires automatically in case the deleting host fails. From level 8 on, the second step
+ * is logged, and so also applies to the next leader. Thread-safe.
  */
 public final class Closure {
     static final Failure REFUSAL = Replies.refused(EffectState.CLOSED);
@@ -32,7 +33,7 @@ public final class Closure {
         return current() != null || isLogged();
     }
 
-    /** Whether timers and messages must wait too. */
+    /** Returns whether timers and messages are blocked as well as commands. */
     boolean isComplete() {
         Local now = current();
         return (now != null && now.isComplete) || isLogged();
@@ -47,7 +48,10 @@ public final class Closure {
         return state.closure().cluster() == clusterId && state.isClosed(proposals.nowMillis());
     }
 
-    /** Closes the group for a time, and runs {@code next} when all that it has admitted is applied. */
+    /**
+     * Fences the group for the given time, and runs {@code next} once all requests that were already admitted are
+     * applied.
+     */
     void close(boolean completely, long millis, long deadlineNanos, Reply<?> reply, Runnable next) {
         boolean wasComplete = isComplete();
         boolean isKnown = completely ? wasComplete : refusesCommands();
@@ -66,7 +70,7 @@ public final class Closure {
         }
     }
 
-    /** Ends the closure, and returns the entry that the log needs for that, if any. */
+    /** Removes the fence, and returns the entry that must be logged for that, or null if none is needed. */
     @Nullable
     EffectEntry open() {
         local = null;

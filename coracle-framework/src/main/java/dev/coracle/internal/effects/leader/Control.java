@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Performs operators' requests on a leader that has caught up. Thread-safe. */
+/** Performs operators' requests about effects, on a leader that has caught up with its log. Thread-safe. */
 public record Control(
         EffectState state,
         EffectReport report,
@@ -24,7 +24,7 @@ public record Control(
     private static final long MAX_CLOSURE_MILLIS = TimeUnit.MINUTES.toMillis(2);
 
     void perform(ControlTask task, long deadlineNanos, Reply<EffectsStatus> reply) {
-        // The clock may have been set forward.
+        // Wake the leader, because the clock may have been set forward.
         wakeLeader.run();
         if (task.action() != ControlTask.Action.STATUS && state.origin().hasBegun()) {
             beginPolicy.beforeOperator(deadlineNanos, reply, () -> act(task, deadlineNanos, reply));

@@ -21,19 +21,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends operators' requests to a group's leader.
+ * Sends operators' requests about effects to a group's leader.
  *
- * @param sender sends a task
- * @param control that of the local member; null in a client
+ * @param sender sends a task to the leader
+ * @param control performs the tasks on the local member; null in a client
  */
 public record ControlClient(Sender sender, @Nullable Control control) implements EffectsControl {
-    /** The way to the leader. */
+    /** Sends tasks to the leader. */
     public interface Sender {
-        /** Completes with what {@code result} makes of the answer. */
+        /** Sends a task, and returns a future that completes with the response as converted by {@code result}. */
         <A, T extends @Nullable Object> CompletableFuture<T> send(LeaderTask<A> task, Function<A, T> result);
     }
 
-    /** For a member or a client that has a route to the group. */
+    /** Creates a client that sends tasks over an existing route to the group. */
     public static ControlClient of(PendingRequests requests, @Nullable Control control) {
         return new ControlClient(
                 new Sender() {
@@ -58,7 +58,7 @@ public record ControlClient(Sender sender, @Nullable Control control) implements
                 control);
     }
 
-    /** Says so if a task has failed because the leader does not know it. */
+    /** Wraps a reply so that the failure explains if the leader is too old to know the task. */
     public static <A> Reply<A> explaining(LeaderTask<A> task, Reply<A> reply) {
         return Replies.of(
                 reply::done,

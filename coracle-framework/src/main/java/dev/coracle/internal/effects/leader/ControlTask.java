@@ -15,30 +15,31 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operator's request about a group's effects. Each gives the status afterwards.
+ * An operator's request about a group's effects. Every action responds with the resulting status.
  *
- * @param name the topic or the group that it concerns; otherwise empty
- * @param id the last event to drop; or, as the index, the number of a mark or the milliseconds of a closure
- * @param control does the work on the leader; null in a client
+ * @param name the topic or group that the action applies to; otherwise empty
+ * @param id the last event to drop; for other actions, its index field carries a backup mark or the duration of a
+ *     deletion fence in milliseconds
+ * @param control performs the task on the leader; null in a client
  */
 public record ControlTask(
         Action action, String name, EffectId id, @Nullable Control control) implements LeaderTask<EffectsStatus> {
-    /** Their names travel. */
+    /** The actions. The constants' names are part of the wire format. */
     public enum Action {
         STATUS,
         RELEASE,
         DROP,
         ACCEPT_GAP,
         MARK,
-        /** Looks for a gap in the messages to a group. This action and the next ones are unknown to level 7. */
+        /** Checks for a gap in the messages to a group. Level 7 does not support this action or the following ones. */
         COMPARE,
-        /** The first step of a {@link Closure}. */
+        /** Refuses commands, as the first step of a {@link Closure}. */
         REFUSE_COMMANDS,
         CLOSE,
         OPEN
     }
 
-    /** A request from outside the group. */
+    /** Creates a task for a caller outside the group. */
     public static ControlTask of(Action action, String name, long number) {
         return new ControlTask(action, name, new EffectId(0, number, 0), null);
     }

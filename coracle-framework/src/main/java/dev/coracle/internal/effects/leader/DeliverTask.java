@@ -12,9 +12,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands messages to a group's leader, and tells how far that group has got with their sender.
+ * Delivers messages to a group's leader, which responds with the last message that it has received from their sender.
  *
- * @param intake does the work on the leader; null in the sender, whose route always encodes the task
+ * @param intake performs the task on the leader; null in the sender, whose route always encodes the task
  */
 public record DeliverTask(MessageBatch delivery, @Nullable MessageIntake<?> intake) implements LeaderTask<Receipt> {
     @Override

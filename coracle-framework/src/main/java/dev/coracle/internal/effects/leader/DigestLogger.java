@@ -7,13 +7,16 @@ import org.jspecify.annotations.Nullable;
 
 /** Logs the digests of the effects, one entry at a time. Confined to the leader's worker. */
 public final class DigestLogger {
-    /** How long commands without effects collect. Nothing waits for their digest. */
+    /** How long to batch commands without effects before logging their digest. No effect waits for such a digest. */
     private static final long COLLECT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** The same where the log has outcomes, which a changed rule does not alter. Each of its commands is a batch, so digests would be half of that log. */
+    /**
+     * The batching delay for commands without effects in a log of outcomes, which a changed rule does not alter. Each
+     * command of such a log is already a batch, so with a short delay half of its entries would be digests.
+     */
     private static final long COLLECT_OUTCOMES_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** How long such a log's effects collect while its batches follow each other closely. They leave that much later. */
+    /** The minimum interval between digests in a busy log of outcomes. Effects are delayed by up to this time. */
     private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final EffectState state;
@@ -34,7 +37,11 @@ public final class DigestLogger {
         this.worker = worker;
     }
 
-    /** @param again asks for another call */
+    /**
+     * Logs the next digest, if one is due.
+     *
+     * @param again requests another call of this method
+     */
     void advance(Runnable again) {
         EffectEntry.Digest next = proposing ? null : state.nextDigest(applicationVersion);
         if (next == null) {

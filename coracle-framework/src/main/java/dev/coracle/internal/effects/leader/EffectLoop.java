@@ -3,7 +3,10 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.internal.effects.state.EffectState;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Works on a group's effects while this member leads, whenever something has changed. Thread-safe. */
+/**
+ * Carries out a group's effects while this member is the leader. Runs an iteration whenever something has changed.
+ * Thread-safe.
+ */
 public final class EffectLoop {
     private final BeginPolicy beginPolicy;
     private final AddressBook addresses;
@@ -21,7 +24,10 @@ public final class EffectLoop {
     /** The term in which this member leads; 0 while it does not. */
     private volatile long leadingTerm;
 
-    /** The last term in which this leader has applied all earlier entries. Before that it would repeat much that is done. */
+    /**
+     * The last term in which this leader has applied all earlier entries. Until then it would repeat work that is
+     * already done.
+     */
     private volatile long readyTerm;
 
     // Confined to the worker.
@@ -61,7 +67,7 @@ public final class EffectLoop {
         wake();
     }
 
-    /** Called after each change of the effects. Most changes of keys need no turn. */
+    /** Wakes the loop after a change of the effects. Most changes to idempotency keys need no iteration. */
     public void onChange(EffectState.Sizes sizes) {
         if (leadingTerm != 0 && (sizes.backlog() + sizes.timers() > 0 || keys.hasWork() || version.hasWork())) {
             wake();

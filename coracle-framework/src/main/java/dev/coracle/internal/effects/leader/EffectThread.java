@@ -8,7 +8,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The one thread on which a leader works on its effects. It exists only once there is work. No application code runs on it. */
+/**
+ * The single thread on which a leader processes its effects. The thread is created on first use, and never runs
+ * application code.
+ */
 public final class EffectThread implements AutoCloseable {
     private final Supplier<World.Worker> factory;
 
@@ -28,7 +31,7 @@ public final class EffectThread implements AutoCloseable {
         }
     }
 
-    /** A reply that any thread may call, and whose functions run on this worker. */
+    /** Returns a reply that can be completed on any thread, and whose callbacks run on this worker. */
     <T extends @Nullable Object> Reply<T> reply(Consumer<? super T> next, Consumer<Failure> onFailure) {
         return Replies.<T>of(
                 result -> schedule(() -> next.accept(result), 0),

@@ -15,20 +15,22 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time for the entries of a group with effects or keys: the leader's calendar, corrected by the {@link ClockCheck}. After an
- * election, or when the calendar has been set, entries wait in their order for the next check. The {@link Pacer} bounds their number.
- * At all other times they take no lock here. Thread-safe.
+ * Supplies the timestamps for the entries of a group with effects or idempotency keys: the leader's wall clock,
+ * corrected by the {@link ClockCheck}. After an election or a jump of the wall clock, entries wait in order for the
+ * next check; the {@link Pacer} bounds their number. At all other times, this class takes no lock. Thread-safe.
  */
 public final class EntryClock {
-    /** A calendar counts as set when it has moved by more than this against the monotonic clock. */
+    /**
+     * The wall clock is considered to have jumped if it has moved by more than this relative to the monotonic clock.
+     */
     static final long JUMP_MILLIS = 1_000;
 
     static final long MAX_AGE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
-     * The circumstances of a check, whose result holds while they last.
+     * The conditions under which a clock check was made. The check's result is valid for as long as they hold.
      *
-     * @param offsetMillis the calendar less the monotonic clock
+     * @param offsetMillis the wall clock minus the monotonic clock
      */
     record Basis(Lead lead, long nanos, long offsetMillis) {}
 
@@ -51,10 +53,10 @@ public final class EntryClock {
     private final RequestTimer timer;
     private final long originNanos;
 
-    /** Guarded by this. Only the timer removes any. */
+    /** The entries that wait for a clock check. Guarded by this, and removed only on the timer thread. */
     private final Set<Waiting> waiting = new LinkedHashSet<>();
 
-    /** True until the last waiting entry has been proposed, so that no other overtakes it. */
+    /** True until the last waiting entry has been proposed, so that no new entry overtakes a waiting one. */
     private volatile boolean holding;
 
     private volatile Lead lead = new Lead(RawNode.NONE, 0);
@@ -69,12 +71,12 @@ public final class EntryClock {
         originNanos = timing.nanoTime();
     }
 
-    /** Sets what begins a check, on the timer. Called before the node runs. */
+    /** Sets the task that starts a clock check on the timer thread. Called before the node runs. */
     public void checkBy(Runnable value) {
         check = value;
     }
 
-    /** Begins the checks, which groups without effects and keys do not need. */
+    /** Enables clock checks, which only groups with effects or idempotency keys need. */
     public void use() {
         if (!used) {
             used = true;
@@ -93,7 +95,10 @@ public final class EntryClock {
         }
     }
 
-    /** Calls {@code propose} with the time for an entry, or fails {@code reply} with a certain outcome. */
+    /**
+     * Calls {@code propose} with the timestamp for an entry. Otherwise fails {@code reply} with an outcome that says
+     * that the entry was not applied.
+     */
     void stamp(long deadlineNanos, Reply<?> reply, LongConsumer propose) {
         long calendarMillis = timing.clock().timeMillis();
         Checked valid = validAt(calendarMillis);
@@ -124,7 +129,10 @@ public final class EntryClock {
         entry.reply.failed(node.hasStopped() ? node.notRunning() : Replies.failure(Failure.Kind.NO_LEADER, text));
     }
 
-    /** Whether {@link #nowMillis} is up to date. If not, a check begins once the group has effects or keys. */
+    /**
+     * Returns whether {@link #nowMillis} is based on a valid check. If not, starts a check, provided that checks are
+     * enabled.
+     */
     boolean isChecked() {
         boolean valid = validAt(timing.clock().timeMillis()) != null;
         if (!valid && used) {
@@ -133,7 +141,10 @@ public final class EntryClock {
         return valid;
     }
 
-    /** The time by which to decide what is due. It ignores a change of the calendar until that is checked. */
+    /**
+     * Returns the time that decides which timers and keys are due. A jump of the wall clock is ignored until it has
+     * been checked.
+     */
     long nowMillis() {
         long calendarMillis = timing.clock().timeMillis();
         Checked last = checked;
@@ -144,7 +155,10 @@ public final class EntryClock {
         return calendarMillis + last.correctionMillis - (Math.abs(jumpMillis) > JUMP_MILLIS ? jumpMillis : 0);
     }
 
-    /** The time for reports and refusals. It trusts a change of the calendar until that is checked. */
+    /**
+     * Returns the time for reports and refusals. A jump of the wall clock takes effect immediately, even before it has
+     * been checked.
+     */
     long estimateMillis() {
         long calendarMillis = timing.clock().timeMillis();
         Checked valid = validAt(calendarMillis);
@@ -161,12 +175,12 @@ public final class EntryClock {
         return new Basis(lead, nanos, offsetOf(timing.clock().timeMillis(), nanos));
     }
 
-    /** What the calendar would show if it had not been set since. */
+    /** Returns the time that the wall clock would show if it had not jumped since the given basis. */
     long calendarMillisBy(Basis basis) {
         return basis.offsetMillis - offsetOf(0, timing.nanoTime());
     }
 
-    /** Whether the leader is still the same, and the calendar has not been set. */
+    /** Returns whether the leader is unchanged and the wall clock has not jumped since the given basis. */
     boolean holds(Basis basis) {
         return holds(basis, timing.clock().timeMillis(), timing.nanoTime());
     }
@@ -187,7 +201,7 @@ public final class EntryClock {
         return calendarMillis - TimeUnit.NANOSECONDS.toMillis(nanos - originNanos);
     }
 
-    /** Takes the result of a check, on the timer. */
+    /** Stores the result of a clock check, and releases the waiting entries. Called on the timer thread. */
     void onChecked(Basis basis, long correctionMillis) {
         checked = new Checked(basis, correctionMillis);
         release();

@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/** The recipients that disagree with this group about its last message, as far as this leader has found them. Thread-safe. */
+/**
+ * Tracks the message gaps that this leader has found: recipients that disagree with this group about the last message
+ * it delivered. Thread-safe.
+ */
 public final class Gaps {
     private static final String GAP = "the two groups are from different moments";
 
@@ -28,7 +31,7 @@ public final class Gaps {
     private final AddressBook addresses;
     private final Proposals proposals;
 
-    /** By the name of the recipient. Some may have been closed since. */
+    /** The gaps that were found, by recipient name. Some may have been closed since. */
     private final Map<String, Found> found = new ConcurrentSkipListMap<>();
 
     public Gaps(EffectState state, AddressBook addresses, Proposals proposals) {
@@ -50,7 +53,7 @@ public final class Gaps {
                 + ". Restore both from one backup, or go on with `cluster effects --accept-gap`";
     }
 
-    /** Asks a recipient for its last message, and notes whether there is a gap. */
+    /** Asks a recipient for the last message that it received from this group, and records whether there is a gap. */
     void compare(String group, long deadlineNanos, Reply<?> reply, Runnable next) {
         if (!state.origin().hasBegun() || addresses.awaitsRestore(group)) {
             next.run();
@@ -69,7 +72,8 @@ public final class Gaps {
                             deadlineNanos,
                             Replies.<Receipt>onDone(reply, receipt -> {
                                 EffectId delivered = state.lastMessageUpTo(group, receipt.last());
-                                // Messages may have been acknowledged while the answer was on its way.
+                                // Compare with a range, because messages may have been acknowledged while the response
+                                // was in flight.
                                 if (before.isAfter(receipt.last())
                                         || receipt.last().isAfter(delivered)) {
                                     note(group, target, receipt);
@@ -124,7 +128,7 @@ public final class Gaps {
                 && !state.acceptsGap(address.name());
     }
 
-    /** Accepts the gap that is known, or else one that a comparison finds now. */
+    /** Accepts the known gap to a recipient, or otherwise the gap that a new comparison finds. */
     void accept(String group, long deadlineNanos, Reply<@Nullable Object> reply) {
         Runnable log = () -> logAcceptance(group, deadlineNanos, reply);
         if (has(group)) {

@@ -25,11 +25,11 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A linearizable question about a group's effects.
+ * A linearizable query about a group's effects.
  *
- * @param name the group that is asked, or a topic
- * @param id an event, or numbers as its index and term
- * @param state that of the leader; null in a client
+ * @param name the group that is queried, or a topic
+ * @param id an event ID, or two numeric arguments in its index and term fields
+ * @param state the leader's state; null in a client
  */
 public record InquiryTask<T>(
         Question<T> question,
@@ -42,14 +42,18 @@ public record InquiryTask<T>(
         T read(ByteReader in) throws MalformedException;
     }
 
-    /** @param number stands for it on the wire */
+    /**
+     * A kind of query, with its handler and the encoding of its result.
+     *
+     * @param number identifies the kind on the wire
+     */
     record Question<T>(
             int number,
             BiFunction<EffectState, InquiryTask<T>, T> answer,
             BiConsumer<T, ByteWriter> writer,
             Reader<T> reader) {}
 
-    // A copy has no past messages, also before it has its own identity.
+    // A restored copy has no message history, even before it has its own identity.
     private static final Question<Positions> POSITIONS = new Question<>(
             1,
             (state, task) ->
@@ -85,7 +89,12 @@ public record InquiryTask<T>(
         return receiptFor(group, sender, 0);
     }
 
-    /** @param index if it is not 0, any state from that entry on may answer, which does not wait for a slow state machine */
+    /**
+     * Creates a query for the last message that a group has received from a sender.
+     *
+     * @param index if not 0, any state from this log index on may be read, so that the query does not wait for a slow
+     *     state machine
+     */
     static InquiryTask<Receipt> receiptFor(String group, long sender, long index) {
         return new InquiryTask<>(RECEIPT, group, new EffectId(index, sender, 0), null);
     }

@@ -3,7 +3,10 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.internal.settings.Timing;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Updates a host's budget as a replica's keys expire, which happens without an entry. Runs on followers too. Thread-safe. */
+/**
+ * Updates a host's memory budget as a replica's idempotency keys expire, which happens without a log entry. Also runs
+ * on followers. Thread-safe.
+ */
 public final class KeyAccounting {
     private final Limits limits;
     private final EffectThread worker;
@@ -16,7 +19,7 @@ public final class KeyAccounting {
         this.timing = timing;
     }
 
-    /** Called when the keys may have changed. */
+    /** Schedules an update. Called when the idempotency keys may have changed. */
     public void wake() {
         if (!scheduled.get() && limits.chargesKeys() && scheduled.compareAndSet(false, true)) {
             worker.schedule(this::update, timing.electionNanos());

@@ -5,15 +5,18 @@ import dev.coracle.internal.effects.state.EffectState;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Logs the removal of expired keys that no new key has removed. Confined to the leader's worker, but for {@link #hasWork}. */
+/**
+ * Logs the removal of expired idempotency keys that new keys have not already removed. Confined to the leader's worker,
+ * except for {@link #hasWork}.
+ */
 public final class KeyExpiry {
-    /** A few milliseconds of the applier's time. */
+    /** The maximum number of keys that one entry removes, so that the entry occupies the applier only briefly. */
     private static final int KEYS_PER_ENTRY = 4096;
 
-    /** Lets the keys of a second collect for one entry. */
+    /** The delay after a key's expiry, so that one entry removes all keys that expire within this time. */
     private static final long DELAY_MILLIS = 1000;
 
-    /** Bounds the delay when the clock is set forward. */
+    /** The maximum sleep time, which bounds the delay when the clock is set forward. */
     private static final long MAX_SLEEP_MILLIS = 60_000;
 
     private final EffectState state;
@@ -32,7 +35,11 @@ public final class KeyExpiry {
         return !sleeping && state.isRecording() && state.sizes().keys() > 0;
     }
 
-    /** @param again asks for another call */
+    /**
+     * Logs the removal of expired keys, or schedules a wake-up for the next expiry.
+     *
+     * @param again requests another call of this method
+     */
     void advance(Runnable again) {
         long firstMillis = proposing || !state.isRecording()
                 ? Long.MAX_VALUE

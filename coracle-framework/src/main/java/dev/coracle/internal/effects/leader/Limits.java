@@ -13,20 +13,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The heap that a group's backlog, timers and keys may each take. The leader enforces it before the log, and the {@link Pacer}
- * bounds what is in flight. Thread-safe.
+ * The heap limits of a group's backlog, timers and idempotency keys. The leader enforces them before it logs a command,
+ * and the {@link Pacer} bounds the commands in flight. Thread-safe.
  */
 public final class Limits implements AutoCloseable {
     /** The name of the {@link Usage} of a deciding machine's stored messages. */
     public static final String RECEIVED = "received messages";
 
-    /** What each part may always take on a host. It also spares small groups the lock of the host's budget. */
+    /**
+     * The bytes that each part may always use on a host. Below this size, a group also avoids the lock of the host's
+     * budget.
+     */
     private static final long GUARANTEED_BYTES = 64 << 10;
 
     private static final long STEP_BYTES = GUARANTEED_BYTES / 8;
     private static final long UNKNOWN_HEAP_BYTES = 512 << 20;
 
-    /** A share of a host's budget that follows a size in steps. */
+    /** A share of a host's memory budget, which is adjusted in steps as a part grows or shrinks. */
     private static final class Charge {
         final ByteBudget.Share share;
         private long heldBytes;
@@ -45,14 +48,17 @@ public final class Limits implements AutoCloseable {
         }
     }
 
-    /** Something that has a limit. */
+    /** One limited part of the effects, such as the backlog or the timers. */
     final class Part {
         private final String name;
         private final ToLongFunction<EffectState.Sizes> size;
         private final Charge charge;
         private volatile boolean wasUsed;
 
-        /** The size that keeps all commands out; 0 unless this part is full, and a command has passed it since. */
+        /**
+         * The size at which this part refuses even commands that claim to need no capacity; 0 unless the part is full
+         * and has admitted such a command.
+         */
         private volatile long ceilingBytes;
 
         private Part(String name, ToLongFunction<EffectState.Sizes> size, Charge charge) {
@@ -84,8 +90,9 @@ public final class Limits implements AutoCloseable {
         }
 
         /**
-         * A command that claims to need no room passes a full part, until that has grown by half its limit. So a false claim cannot
-         * fill the heap. The growth counts from the first such command, since a part may be far above a limit that has fallen.
+         * Returns whether this part refuses a command. A command that claims to need no capacity is admitted to a full
+         * part until the part has grown by half its limit, so a false claim cannot fill the heap. The growth is
+         * measured from the first such command, because the part may be far above a limit that was lowered.
          */
         private boolean keepsOut(boolean needsRoom) {
             if (!isFull()) {
@@ -106,7 +113,7 @@ public final class Limits implements AutoCloseable {
             return isFull() ? 0 : Math.max(1, limitBytes() - usedBytes());
         }
 
-        /** 1 at the limit. */
+        /** Returns the ratio of the used bytes to the limit. */
         double fill() {
             return (double) usedBytes() / limitBytes();
         }
@@ -149,7 +156,10 @@ public final class Limits implements AutoCloseable {
     final Part timers;
     final Part keys;
 
-    /** The messages that a deciding machine has stored. They have the limit of the backlog, but take nothing from its budget. */
+    /**
+     * The messages that a {@code DecidingStateMachine} has stored. They have the same limit as the backlog, but do not
+     * count against its budget.
+     */
     final Part received;
 
     private final boolean decides;
@@ -159,7 +169,7 @@ public final class Limits implements AutoCloseable {
     private final String setting;
     private final Charge allKeys;
 
-    /** Guarded by this, like the charges. */
+    /** The size of the idempotency keys that have expired but are not removed yet. Guarded by this. */
     private long expiredKeyBytes;
 
     public Limits(EffectState state, Settings<?, ?, ?> settings, Heap heap) {
@@ -177,7 +187,7 @@ public final class Limits implements AutoCloseable {
         received = new Part(RECEIVED, sizes -> deciding == null ? 0 : deciding.receivedBytes(), backlog.charge);
     }
 
-    /** Charges the host's budget. Called on the applier thread after each change. */
+    /** Updates this group's share of the host's memory budget. Called on the applier thread after each change. */
     public synchronized void account() {
         backlog.account(0);
         timers.account(0);
@@ -185,12 +195,12 @@ public final class Limits implements AutoCloseable {
         allKeys.set(keys.usedBytes());
     }
 
-    /** Whether the keys are enough to count in a host's budget. */
+    /** Returns whether the idempotency keys are large enough to count against a host's budget. */
     boolean chargesKeys() {
         return allKeys.share.isLimited() && keys.usedBytes() >= STEP_BYTES;
     }
 
-    /** Gives the room of the expired keys to the other groups. */
+    /** Releases the budget of expired idempotency keys, so that other groups can use it. */
     void discountExpiredKeys(long nowMillis) {
         long bytes = state.expiredKeyBytes(nowMillis);
         synchronized (this) {
@@ -199,7 +209,7 @@ public final class Limits implements AutoCloseable {
         }
     }
 
-    /** The part that keeps a command out; null if there is none. */
+    /** Returns the part whose limit refuses a command, or null if the command may be logged. */
     @Nullable
     Part full(boolean needsRoom) {
         if (received.isFull()) {
@@ -208,7 +218,7 @@ public final class Limits implements AutoCloseable {
         return backlog.keepsOut(needsRoom) ? backlog : timers.keepsOut(needsRoom) ? timers : null;
     }
 
-    /** The lowest limit among the parts that the group has used. */
+    /** Returns the lowest limit among the parts that the group has used. */
     long lowestLimitBytes() {
         long lowest = Math.min(
                 timers.wasUsed ? timers.limitBytes() : Long.MAX_VALUE,
@@ -216,7 +226,7 @@ public final class Limits implements AutoCloseable {
         return backlog.wasUsed || lowest == Long.MAX_VALUE ? Math.min(lowest, backlog.limitBytes()) : lowest;
     }
 
-    /** How full the group is for further commands: 1 at a limit. */
+    /** Returns the highest ratio of usage to limit among the parts that can refuse any command. */
     double fill() {
         return Math.max(Math.max(backlog.fill(), timers.fill()), received.fill());
     }

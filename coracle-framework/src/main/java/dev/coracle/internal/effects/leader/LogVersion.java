@@ -28,7 +28,10 @@ public final class LogVersion {
     private final EffectThread worker;
     private final Prerequisite upToDate;
 
-    /** The highest version of the application that the log may need. A single member's log has it anyway. */
+    /**
+     * The highest application version that this group's log may need to record; 0 for a standalone member, whose log
+     * already has the required version.
+     */
     private final int ownApplication;
 
     /** True if a release below level 8 may have run in the cluster, so that only an operator may raise the level. */
@@ -36,10 +39,17 @@ public final class LogVersion {
 
     private volatile boolean advancing;
 
-    /** The highest version that a command has needed. Its sender has seen that required, which this host may not have applied yet. */
+    /**
+     * The highest application version that a command has needed. The command's sender has seen the cluster require that
+     * version, even if this host has not applied the requirement yet.
+     */
     private final AtomicInteger neededApplication = new AtomicInteger();
 
-    /** @param logged what the applied entries require */
+    /**
+     * Creates the component for one group.
+     *
+     * @param logged supplies the version that the group's applied entries require
+     */
     public LogVersion(
             EffectState state,
             Settings<?, ?, ?> settings,
@@ -96,12 +106,18 @@ public final class LogVersion {
         }
     }
 
-    /** Runs {@code next} when the log has the version, or fails {@code reply} with a certain outcome. */
+    /**
+     * Runs {@code next} once the group's log has the required version. Otherwise fails {@code reply} with an outcome
+     * that says that the request was not applied.
+     */
     void await(long deadlineNanos, Reply<?> reply, Runnable next) {
         upToDate.await(deadlineNanos, reply, next);
     }
 
-    /** Runs {@code next} when the log has the version that a command needs, or fails {@code reply} with a certain outcome. */
+    /**
+     * Runs {@code next} once the group's log has the version that a command needs. Otherwise fails {@code reply} with
+     * an outcome that says that the command was not applied.
+     */
     void await(Version needed, long deadlineNanos, Reply<?> reply, Runnable next) {
         int application = Math.min(needed.application(), ownApplication);
         if (application <= logged.get().application()) {
@@ -113,7 +129,7 @@ public final class LogVersion {
             if (application <= logged.get().application()) {
                 next.run();
             } else {
-                // It has joined a round that was already ending. Its sender repeats it.
+                // The command joined a round that was already ending. Fail it so that its sender retries.
                 reply.failed(
                         Replies.failure(Failure.Kind.NO_LEADER, "the leader has not logged the required version yet"));
             }
@@ -157,12 +173,12 @@ public final class LogVersion {
                 next);
     }
 
-    /** Whether {@link #advance} has something to do. */
+    /** Returns whether {@link #advance} has work to do. */
     boolean hasWork() {
         return !advancing && state.isUsed() && (!upToDate.isDone() || (!state.isRecording() && !awaitsOperator));
     }
 
-    /** Makes one try without a request, on the leader's worker. */
+    /** Makes one attempt to log the required version without waiting for a request. Called on the leader's worker. */
     void advance(Runnable again) {
         if (hasWork()) {
             advancing = true;

@@ -11,14 +11,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive messages on their way from one group's leader to another's.
+ * Consecutive messages in transit from one group's leader to another group's leader.
  *
  * @param sender the sender's identity
- * @param predecessor the message before the first; null if the first may follow any
- * @param fill how full the sender is; see {@link MessageIntake}
- * @param messages at least one; only their ids and payloads travel
- * @param senderCluster the cluster id of the sender, which a restore or a recovery changes; 0 from a host of level 7
- * @param recipientCluster the same of the recipient, from the same state of the catalogue
+ * @param predecessor the message that precedes the first one; null if the first message may follow any other
+ * @param fill the sender's ratio of usage to limit; see {@link MessageIntake}
+ * @param messages at least one message; only the IDs and payloads are transmitted
+ * @param senderCluster the sender's cluster ID, which changes with a restore or a recovery; 0 from a host of level 7
+ * @param recipientCluster the recipient's cluster ID, from the same state of the catalogue
  */
 public record MessageBatch(
         long sender,

@@ -25,11 +25,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks and logs the messages of other groups, on the recipient's leader. Thread-safe.
+ * Validates and logs incoming messages from other groups, on the recipient's leader. Thread-safe.
  *
- * <p>A full group takes messages only from a sender that is at least as full. So a group only ever waits for a fuller one, and no
- * ring of full groups can wait for itself. And since messages then move only from fuller groups to emptier ones, while all of these
- * refuse outside commands, no backlog grows without limit.
+ * <p>A full group accepts messages only from a sender that is at least as full. A group therefore only waits for fuller
+ * groups, so a cycle of full groups cannot deadlock. Messages then move only from fuller groups to emptier ones, and
+ * all full groups refuse clients' commands, so no backlog grows without bound.
  */
 public final class MessageIntake<C> {
     private final Settings<C, ?, ?> settings;
@@ -66,9 +66,9 @@ public final class MessageIntake<C> {
         this.proposals = proposals;
     }
 
-    /** Runs the application's codec and check. */
+    /** Validates a batch with the application's codec and command check, and logs its messages. */
     void take(MessageBatch delivery, long deadlineNanos, Reply<Receipt> reply) {
-        // What this member has applied is committed, even if it is a new leader that lags.
+        // The applied state is safe to report even on a lagging new leader, because applied entries are committed.
         Receipt known = state.receiptFor(delivery.sender());
         Limits.Part full = fullFor(delivery, true);
         Failure refusal = refusalOf(delivery);
@@ -104,7 +104,7 @@ public final class MessageIntake<C> {
             Message message = Message.decode(item.payload());
             return message.isReturn() || check(message).room();
         } catch (MalformedException | CommandRefusedException | IllegalArgumentException e) {
-            return true; // Its return takes room.
+            return true; // Returning the message needs capacity.
         }
     }
 
@@ -156,7 +156,12 @@ public final class MessageIntake<C> {
         });
     }
 
-    /** @param term that in which the receipts were checked. Another leader may have sent messages since */
+    /**
+     * Proposes an entry for each message of a batch.
+     *
+     * @param term the term in which the receipts were checked; in a later term, another leader may have sent more
+     *     messages
+     */
     private void propose(
             MessageBatch delivery,
             List<EffectEntry.Receive> entries,
@@ -166,7 +171,8 @@ public final class MessageIntake<C> {
             Reply<Receipt> reply) {
         Collector collector = new Collector(entries.size(), reply);
         entries.forEach(entry -> pacer.submit(deadlineNanos, collector, turn -> {
-            // No message counts after one that was left out.
+            // Skip the remaining messages after a failure, because a message is applied only directly after its
+            // predecessor.
             Failure failure = collector.failure != null ? collector.failure : refusalOf(delivery);
             Limits.Part full = failure == null ? fullFor(delivery, !addingNothing.contains(entry.id())) : null;
             if (failure != null) {
@@ -197,7 +203,10 @@ public final class MessageIntake<C> {
         return ApplicationCode.check(message.body(), settings.commands, settings::checkCommand);
     }
 
-    /** Replies when all entries have ended: with the last receipt, or with a failure if there is none. */
+    /**
+     * Completes a reply when all entries of a batch have completed: with the last receipt, or with a failure if there
+     * is no receipt.
+     */
     private static final class Collector implements Reply<@Nullable Object> {
         private final Reply<Receipt> reply;
         private final AtomicInteger open;

@@ -57,7 +57,8 @@ public final class MessageSender implements BatchSender {
                 .orElse(0);
         long deadlineNanos = proposals.timing().requestDeadlineNanos();
         Reply<Receipt> checked = Replies.onDone(reply, receipt -> check(batch, target, receipt, reply));
-        // An older leader of the recipient could not decode a newer command, and would return it.
+        // Require the messages' version first, because an older leader of the recipient could not decode them and would
+        // return them.
         gate.pass(
                 version <= 0 ? Version.NONE : new Version(Version.EFFECTS.level(), false, version),
                 deadlineNanos,

@@ -17,22 +17,25 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Gives the pending events and messages of each outbox to their sender, one batch at a time, and repeats what has failed. Confined
- * to the leader's worker, but for {@link #problemOf}.
+ * Sends the pending events and messages of each outbox, one batch at a time, and retries failed batches with backoff.
+ * Confined to the leader's worker, except for {@link #problemOf}.
  */
 public final class OutboxDispatcher {
-    /** About 2,000 small effects. */
+    /** The maximum size of a batch, which is about 2,000 small effects. */
     private static final long BATCH_BYTES = 256 << 10;
 
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** The progress of one outbox. It stays valid when the leader changes: what a receiver has confirmed remains true. */
+    /**
+     * The delivery progress of one outbox. It remains valid across leader changes, because a receiver never revokes a
+     * confirmation.
+     */
     private static final class Progress {
         /** The newest effect that the receiver has confirmed. */
         EffectId confirmed = EffectId.NONE;
 
-        /** Whether a batch is on its way, or the pause after its failure lasts. */
+        /** Whether a batch is in flight, or the backoff after a failed batch is still running. */
         boolean busy;
 
         long pauseNanos;
@@ -40,7 +43,7 @@ public final class OutboxDispatcher {
         long batchBytes = BATCH_BYTES;
     }
 
-    /** Why the batch that ends with an effect has failed. */
+    /** The reason why the batch that ends with the given effect has failed. */
     private record Problem(EffectId last, String text) {}
 
     private final EffectState state;
@@ -67,13 +70,20 @@ public final class OutboxDispatcher {
         acknowledgements = new Acknowledgements(proposals, worker);
     }
 
-    /** Why the last batch for an address has failed; empty if it has not, or was dropped since. Thread-safe. */
+    /**
+     * Returns why the last batch of an outbox failed, or an empty string if it succeeded or was dropped since.
+     * Thread-safe.
+     */
     String problemOf(Address address) {
         Problem problem = problems.get(address);
         return problem == null || state.countUpTo(address, problem.last) == 0 ? "" : problem.text;
     }
 
-    /** @param again asks for another call */
+    /**
+     * Sends the next batch of each idle outbox, and logs the acknowledgements.
+     *
+     * @param again requests another call of this method
+     */
     void advance(Runnable again) {
         Set<Address> pending = new HashSet<>();
         for (Address address : state.pendingAddresses()) {
@@ -118,8 +128,8 @@ public final class OutboxDispatcher {
     private void onFailure(EffectState.Batch batch, Progress progress, Failure failure, Runnable again) {
         Address address = batch.address();
         if (address.kind() == Address.Kind.TOPIC) {
-            // Half may suit a receiver that limits its requests. After that a single event is tried, so that
-            // the oldest pending event is the one that fails by the time an operator looks.
+            // Halve the batch first, in case the receiver limits its request size. Then send single events, so that the
+            // oldest pending event is the failing one when an operator investigates.
             progress.batchBytes = progress.pauseNanos == 0 ? bytesOf(batch) / 2 : 1;
         }
         String problem = Message.shortened(

@@ -13,26 +13,33 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the entries that a leader has proposed and not yet applied. Their effects are unknown until then, so a burst of small
- * commands would pass the {@link Limits} and then fill the heap of every member. The others wait in their order, and check the limits
- * when their turn comes. Their number is bounded by their callers' budgets. Thread-safe.
+ * Limits the entries that a leader has proposed but not yet applied. An entry's effects are unknown until it is
+ * applied, so a burst of small commands could otherwise pass the {@link Limits} and then fill every member's heap.
+ * Further requests wait in order, and check the limits when they leave the queue. The callers' own budgets bound the
+ * queue. Thread-safe.
  */
 public final class Pacer {
-    /** By the recent growth, the entries in flight may add this part of a limit. */
+    /** The entries in flight may add at most one part in this many of a limit, as estimated from the recent growth. */
     private static final int PARTS_OF_LIMIT = 4;
-    /** What each entry is taken to add even after a long time without effects, unless that leaves fewer than the next number. */
+    /**
+     * The growth that is assumed for each entry even after a long time without effects, unless the window would fall
+     * below {@code MIN_WINDOW_OF_SMALL_ENTRIES}.
+     */
     private static final long SURPRISE_BYTES = 16 << 10;
 
     private static final int MIN_WINDOW_OF_SMALL_ENTRIES = 32;
     private static final int FIRST_WINDOW = 4;
-    /** Each applied entry lowers the estimate of the growth by this part. */
+    /** Each applied entry lowers the estimated growth per entry by one part in this many. */
     private static final int DECAY = 256;
 
     private static final Failure LATE = Replies.failure(
             Failure.Kind.OVERLOADED,
             "the leader has not applied the earlier commands in time, and limits how many may have effects at once");
 
-    /** Created in advance, since it is needed when the heap is full. */
+    /**
+     * The failure for a request whose proposal threw an error. It is preallocated, because the heap may be full when it
+     * is needed.
+     */
     private static final Failure STEP_FAILED =
             Replies.failure(Failure.Kind.UNKNOWN, "proposing has failed with an error; see the leader's log");
 
@@ -47,18 +54,23 @@ public final class Pacer {
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private int inFlight;
 
-    /** Those of {@link #inFlight} that have ended with an unknown outcome. Their entries may be applied later, so they still count. */
+    /**
+     * The number of entries in {@link #inFlight} whose outcome is unknown. They may still be applied, so they keep
+     * their place in the window.
+     */
     private int inDoubt;
 
     private boolean barrierIsOpen;
 
-    /** Lets the window open gradually while nothing is known about the growth. */
+    /** The number of applied entries, by which the window opens gradually while the growth is still unknown. */
     private long applied;
 
-    /** The most that a recent entry has added to the effects. */
+    /** The largest number of bytes that a recent entry has added to the effects. */
     private double growthBytes;
 
-    /** Whether a thread is running steps. Only one does, which keeps their order. */
+    /**
+     * Whether a thread is running the queued requests. Only one thread does so at a time, which preserves their order.
+     */
     private boolean draining;
 
     private boolean expiryIsDue;
@@ -72,17 +84,20 @@ public final class Pacer {
         this.log = log;
     }
 
-    /** Once this is true, a command that goes past the pacer could overtake another. */
+    /**
+     * Returns whether any request has been submitted. From then on, a command that bypasses the pacer could overtake
+     * another.
+     */
     boolean isUsed() {
         return used;
     }
 
-    /** Takes what a command or a key has just added to the effects. */
+    /** Records the bytes that a command or an idempotency key has just added to the effects. */
     public synchronized void onGrowth(long bytes) {
         growthBytes = Math.max(growthBytes, (double) bytes);
     }
 
-    /** How many entries may be in flight; at least 1. */
+    /** Returns the maximum number of entries in flight, which is at least 1. */
     synchronized long window() {
         long limitBytes = limits.lowestLimitBytes();
         long byGrowth = (long) (limitBytes / (PARTS_OF_LIMIT * Math.max(1, growthBytes)));
@@ -90,7 +105,10 @@ public final class Pacer {
         return Math.max(1, Math.min(Math.min(byGrowth, bySurprise), FIRST_WINDOW + applied));
     }
 
-    /** Runs {@code step} when there is room for an entry. The step must end the reply that it gets, which ends {@code reply}. */
+    /**
+     * Runs {@code step} when the window has space for an entry. The step must complete the reply that it is given,
+     * which in turn completes {@code reply}.
+     */
     void submit(long deadlineNanos, Reply<@Nullable Object> reply, Consumer<Reply<@Nullable Object>> step) {
         synchronized (this) {
             used = true;
@@ -115,7 +133,10 @@ public final class Pacer {
         settleDoubts();
     }
 
-    /** Never throws: it may be another caller's step, and those behind it must go on. */
+    /**
+     * Fails a request whose step threw. Never throws itself, because the step may belong to another caller, and the
+     * queued requests must continue.
+     */
     private void failStep(Reply<?> turn, Throwable cause) {
         try {
             turn.failed(STEP_FAILED);
@@ -135,7 +156,7 @@ public final class Pacer {
         return null;
     }
 
-    /** Logs a barrier if requests wait for the places of entries in doubt. */
+    /** Logs a barrier if requests are waiting for places that entries with an unknown outcome occupy. */
     private void settleDoubts() {
         int covered;
         synchronized (this) {
@@ -148,7 +169,7 @@ public final class Pacer {
         try {
             proposals.barrier(Replies.of(index -> onBarrier(covered, null), failure -> onBarrier(0, failure)));
         } catch (RuntimeException | Error e) {
-            // The next request tries again.
+            // Clear the flag, so that the next request retries the barrier.
             synchronized (this) {
                 barrierIsOpen = false;
             }
@@ -157,8 +178,9 @@ public final class Pacer {
     }
 
     /**
-     * Frees the places of the entries in doubt that came before a barrier, since each of them is now applied or lost. If the
-     * barrier was refused, as when this member no longer leads, the waiting requests get that answer too.
+     * Frees the places of the entries with an unknown outcome that preceded a barrier, since each of them is now either
+     * applied or lost. If the barrier was refused, for example after a loss of leadership, the waiting requests fail
+     * for the same reason.
      */
     private void onBarrier(int covered, @Nullable Failure failure) {
         boolean drains;
@@ -204,7 +226,7 @@ public final class Pacer {
         failed.forEach(request -> request.reply.failed(failure));
     }
 
-    /** Frees its place in the window when it ends with a certain outcome. */
+    /** The reply of one entry in flight. It frees the entry's place in the window when the outcome is known. */
     private final class Turn<T extends @Nullable Object> implements Reply<T> {
         private final Reply<T> reply;
 

@@ -11,7 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Holds requests back, in their order, until the leader has logged and applied the entries that must precede them. Thread-safe. */
+/**
+ * Delays requests, in order, until the leader has logged and applied the entries that must precede them. Thread-safe.
+ */
 final class Prerequisite {
     /** Logs the next missing entry. */
     interface Step {
@@ -24,13 +26,17 @@ final class Prerequisite {
     private final BooleanSupplier isMet;
     private final Step step;
 
-    /** The requests that share the round in progress, oldest first. Guarded by itself. */
+    /** The requests that wait for the round in progress, oldest first. The queue is its own lock. */
     private final Deque<CompletableFuture<Optional<Failure>>> waiting = new ArrayDeque<>();
 
     /** True while {@link #waiting} has requests, or they are being released. */
     private volatile boolean running;
 
-    /** @param subject what the entries do, such as "begun the group's effects" */
+    /**
+     * Creates a prerequisite.
+     *
+     * @param subject completes the error message "the leader has not ...", such as "begun the group's effects"
+     */
     Prerequisite(Proposals proposals, RequestTimer timer, String subject, BooleanSupplier isMet, Step step) {
         this.proposals = proposals;
         this.timer = timer;
@@ -39,12 +45,15 @@ final class Prerequisite {
         this.step = step;
     }
 
-    /** Whether a request may go on without overtaking one that has waited. */
+    /** Returns whether the prerequisite is met, and a new request would not overtake a waiting one. */
     boolean isDone() {
         return !running && isMet.getAsBoolean();
     }
 
-    /** Runs {@code next} once the entries are applied, or fails {@code reply} with a certain outcome. */
+    /**
+     * Runs {@code next} once the entries are applied. Otherwise fails {@code reply} with an outcome that says that the
+     * request was not applied.
+     */
     void await(long deadlineNanos, Reply<?> reply, Runnable next) {
         if (isDone()) {
             next.run();
@@ -68,7 +77,10 @@ final class Prerequisite {
         }
     }
 
-    /** Catches up first, so that a member whose machine does not fit the log stops before it can propose anything. */
+    /**
+     * Catches up with the log and then logs the missing entries. A member whose state machine does not match the log
+     * thus stops before it proposes anything.
+     */
     private void runRound() {
         long deadlineNanos = proposals.timing().requestDeadlineNanos();
         proposals.catchUp(deadlineNanos, goingOn(deadlineNanos));
@@ -86,7 +98,9 @@ final class Prerequisite {
                 failure -> release(Optional.of(certain(failure))));
     }
 
-    /** The waiting requests were not proposed, whatever became of the entry. */
+    /**
+     * Converts an unknown outcome into a definite failure, because the waiting requests themselves were never proposed.
+     */
     private Failure certain(Failure failure) {
         return failure.certainty() == Failure.Certainty.UNKNOWN
                 ? new Failure(

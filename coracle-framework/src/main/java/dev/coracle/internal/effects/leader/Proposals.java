@@ -10,7 +10,10 @@ import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
-/** A group's node, as the leader's work on effects uses it. Requests fail unless this member leads. Thread-safe. */
+/**
+ * Proposes effect entries and barriers to a group's Raft node. Proposals fail unless this member is the leader.
+ * Thread-safe.
+ */
 public record Proposals(NodeSlot node, Timing timing, EntryClock clock) {
     long nowMillis() {
         return clock.nowMillis();
@@ -56,7 +59,7 @@ public record Proposals(NodeSlot node, Timing timing, EntryClock clock) {
         }
     }
 
-    /** Succeeds when this member has applied all that was committed before the call. */
+    /** Succeeds when this member has applied all entries that were committed before the call. */
     void catchUp(long deadlineNanos, Reply<Long> reply) {
         RaftNode running = node.get();
         if (running == null) {

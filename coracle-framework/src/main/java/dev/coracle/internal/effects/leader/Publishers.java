@@ -35,10 +35,14 @@ public final class Publishers implements BatchSender {
     private final long clusterId;
     private final String setting;
 
-    /** Each is made for the first batch of its topic. Confined to the leader's worker. */
+    /** The executor of each topic, created for the topic's first batch. Confined to the leader's worker. */
     private final Map<String, Executor> executors = new HashMap<>();
 
-    /** @param threads gives the executor of a topic */
+    /**
+     * Creates the sender for a group's events.
+     *
+     * @param threads returns the executor for a topic
+     */
     public Publishers(Settings<?, ?, ?> settings, Function<String, Executor> threads, long clusterId) {
         this.publishers = settings.publishers;
         this.threads = threads;
@@ -86,7 +90,7 @@ public final class Publishers implements BatchSender {
         }
     }
 
-    /** The codec gets a copy, since the bytes are replicated state. */
+    /** Decodes an event from a copy of its bytes, so that the codec cannot modify the replicated state. */
     private static <T> T decode(Topic<T> topic, Item item) {
         try {
             return topic.codec().decode(item.payload().clone());

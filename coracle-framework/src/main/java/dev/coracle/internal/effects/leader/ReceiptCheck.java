@@ -14,8 +14,9 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Logs which of this group's messages another group has received, before this one takes that group's messages. These may return or
- * answer a message whose receipt was lost. If it were still pending, a deletion of the other group would return it too. Thread-safe.
+ * Logs which of this group's messages another group has received, before this group accepts a batch from that group.
+ * The batch may return or answer a message whose receipt was lost. If that message were still pending, deleting the
+ * other group would return it a second time. Thread-safe.
  */
 public final class ReceiptCheck {
     private final EffectState state;
@@ -23,7 +24,12 @@ public final class ReceiptCheck {
     private final Proposals proposals;
     private final LongSupplier readyTerm;
 
-    /** @param readyTerm the last term in which this member has led, and applied the entries of all earlier leaders */
+    /**
+     * Creates the check for one group.
+     *
+     * @param readyTerm supplies the last term in which this member was the leader and had applied all entries of
+     *     earlier leaders
+     */
     public ReceiptCheck(EffectState state, AddressBook addresses, Proposals proposals, LongSupplier readyTerm) {
         this.state = state;
         this.addresses = addresses;
@@ -32,9 +38,10 @@ public final class ReceiptCheck {
     }
 
     /**
-     * Binds the sender of a batch, and calls {@code next} when no message is pending that the sender had received before the batch.
+     * Binds the sender of a batch, and calls {@code next} once all messages that the sender had received before the
+     * batch are acknowledged here.
      *
-     * @param next takes the deadline for the batch's entries
+     * @param next receives the deadline for the batch's entries
      */
     void await(MessageBatch batch, long deadlineNanos, Reply<?> reply, LongConsumer next) {
         Runnable check = () ->
@@ -46,7 +53,10 @@ public final class ReceiptCheck {
         }
     }
 
-    /** The shards of one set are deleted together. */
+    /**
+     * Returns whether the sender is a shard of this group's own set. Such shards need no check, because they are
+     * deleted together.
+     */
     private boolean isFromOwnSet(MessageBatch batch) {
         return GroupNames.setOf(batch.senderName())
                 .equals(GroupNames.setOf(state.origin().group()));
@@ -54,7 +64,7 @@ public final class ReceiptCheck {
 
     private void ask(MessageBatch batch, long deadlineNanos, Reply<?> reply, LongConsumer next) {
         Address address = Address.ofGroup(batch.senderName());
-        // A host of level 7 names no cluster, and does not know the question.
+        // A host of level 7 sends no cluster ID, and does not support the receipt query.
         if (isFromOwnSet(batch) || batch.senderCluster() == 0 || !state.hasPending(address)) {
             next.accept(deadlineNanos);
             return;
@@ -64,7 +74,7 @@ public final class ReceiptCheck {
             reply.failed(Replies.refused("the recipient's host has not heard of the sender yet"));
             return;
         }
-        // With this kind of failure, the sender tries again and allows more time.
+        // Report a timeout, which makes the sender retry with a longer deadline.
         Reply<Receipt> answer = Replies.of(
                 receipt -> acknowledge(address, receipt, deadlineNanos, reply, next),
                 failure -> reply.failed(new Failure(
@@ -81,8 +91,8 @@ public final class ReceiptCheck {
         if (state.countUpTo(address, receipt.last()) == 0) {
             next.accept(deadlineNanos);
         } else {
-            // This may outlast the sender's try. Otherwise a slow state machine would begin each try with a newer
-            // receipt, and end none.
+            // Use a fresh deadline that may outlast the sender's attempt. Otherwise a slow state machine would start
+            // each attempt with a newer receipt, and never finish one.
             proposals.propose(
                     new EffectEntry.Acknowledge(receipt.mark(), Map.of(address, receipt.last())),
                     Replies.onDone(

@@ -6,40 +6,43 @@ import dev.coracle.internal.request.Route;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
-/** The other groups of a group's host. The defaults are those of a single member. Thread-safe. */
+/**
+ * Gives a group access to the other groups on its hosts, as recipients of messages. The default methods apply to a
+ * standalone member. Thread-safe.
+ */
 public interface Recipients {
     Recipients NONE = new Recipients() {};
 
-    /** The id of the hosts' cluster. */
+    /** Returns the ID of the cluster of hosts. */
     default long clusterId() {
         return 0;
     }
 
-    /** The groups as this host knows them. */
+    /** Returns this host's current view of the catalogue, which may be stale. */
     default CatalogueState catalogue() {
         return CatalogueState.EMPTY;
     }
 
-    /** Replies with the groups as they are now, or fails without a majority of the hosts. */
+    /** Replies with the up-to-date catalogue, or fails if no majority of the hosts is reachable. */
     default void catchUp(Reply<CatalogueState> reply) {
         reply.done(catalogue());
     }
 
-    /** Whether the hosts have the level at which groups can be deleted. */
+    /** Returns whether the cluster requires the format level at which groups can be deleted. */
     default boolean mayBeDeleted() {
         return false;
     }
 
     /**
-     * Whether nobody is going to declare a group that does not exist.
+     * Returns whether a missing group could only be created at run time, so that no host is going to declare it.
      *
-     * @param type empty for the sender of a message that is being returned
+     * @param type the group's type; empty for the sender of a message that is being returned
      */
     default boolean isCreatedAtRunTime(String group, String type) {
         return false;
     }
 
-    /** Null if the host does not know the group yet, or no longer. */
+    /** Returns the route to a group, or null if this host does not know the group. */
     default @Nullable Route routeTo(GroupRow group) {
         return null;
     }

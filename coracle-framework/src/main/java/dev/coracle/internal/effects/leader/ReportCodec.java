@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The bytes of the reports about effects. Each reader ignores trailing bytes, which later versions may add. */
+/** Encodes and decodes the reports about effects. Each decoder ignores trailing bytes, which later versions may add. */
 public final class ReportCodec {
     private ReportCodec() {}
 
@@ -110,7 +110,7 @@ public final class ReportCodec {
         return writeProblems(report.problems(), out).toByteArray();
     }
 
-    /** Reads the reply to the deletion of a group or a set with this name. */
+    /** Decodes the response to the deletion of the group or set of shards with the given name. */
     public static DeletionReport decodeDeletion(String name, byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         boolean existed = in.bool("found");

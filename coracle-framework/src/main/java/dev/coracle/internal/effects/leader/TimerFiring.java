@@ -12,12 +12,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Logs an entry for each timer whose time has come. Confined to the leader's worker. */
+/** Logs an entry for each timer that is due. Confined to the leader's worker. */
 public final class TimerFiring {
     private static final int MAX_IN_FLIGHT = 512;
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** A timer with a longer name might not fit into an entry, and is fired as the first one. */
+    /**
+     * The longest timer name that a {@code FireTimer} entry carries. A longer name might not fit into an entry, so that
+     * timer is fired by a nameless {@code Fire} entry.
+     */
     private static final int MAX_NAME_BYTES = 1024;
 
     private final EffectState state;
@@ -31,7 +34,10 @@ public final class TimerFiring {
 
     private boolean firing;
 
-    /** Falls when timers schedule earlier ones, which makes the entries behind them void. */
+    /**
+     * The maximum number of timers to fire in one batch. It decreases when timers schedule earlier timers, which
+     * invalidates the rest of the batch.
+     */
     private int batchLimit = MAX_IN_FLIGHT;
 
     public TimerFiring(
@@ -45,7 +51,11 @@ public final class TimerFiring {
         alarm = new Alarm(proposals.timing(), worker);
     }
 
-    /** @param again asks for another call */
+    /**
+     * Fires the timers that are due, or schedules a wake-up for the next one.
+     *
+     * @param again requests another call of this method
+     */
     void advance(Runnable again) {
         long firstMillis = firing || state.origin().isHeldCopy()
                 ? Long.MAX_VALUE
@@ -57,7 +67,7 @@ public final class TimerFiring {
         if (firstMillis > nowMillis) {
             alarm.ringAt(firstMillis, nowMillis, again);
         } else if (limits.backlog.isFull() || closure.isComplete()) {
-            // Either may end without any change in this group.
+            // Poll, because a full backlog or a deletion fence may end without any change in this group.
             alarm.ringIn(proposals.timing().electionNanos(), again);
         } else {
             long knownIndex = state.recordedIndex();

@@ -2,22 +2,25 @@ package dev.coracle.internal.effects.state;
 
 import org.jspecify.annotations.Nullable;
 
-/** Names a queue of pending effects. */
+/** Identifies an outbox: a queue of pending events or messages. */
 public record Address(Kind kind, String name) implements Comparable<Address> {
-    /** The order of the constants is part of the formats. */
+    /** The kind of outbox. The order of the constants is part of the log and snapshot formats. */
     public enum Kind {
         /** The events of a topic. */
         TOPIC,
         /** The messages to a group. */
         GROUP,
-        /** The messages to a group or a set of shards, until the log says which of the two it is, and how many shards it has. */
+        /**
+         * The messages to a recipient, until the log records whether the recipient is a group or a set of shards, and
+         * how many shards it has.
+         */
         UNRESOLVED;
 
         static @Nullable Kind of(int number) {
             return number < values().length ? values()[number] : null;
         }
 
-        @SuppressWarnings("EnumOrdinal") // See the comment of this enum.
+        @SuppressWarnings("EnumOrdinal") // The order of the constants is part of the formats.
         int number() {
             return ordinal();
         }

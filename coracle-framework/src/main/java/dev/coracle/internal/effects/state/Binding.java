@@ -5,14 +5,15 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 
 /**
- * The group that a recipient's name stands for, so that no message reaches a successor of that name.
+ * Binds a recipient's name to one particular group, so that no message reaches a later group of the same name.
  *
- * @param cluster the id of the hosts' cluster. In another one, to which the sender is restored, the group's id means nothing
- * @param group the id of the recipient, or of its first shard
- * @param senderCluster the sender's own cluster id, which a restore or a recovery of it changes
+ * @param cluster the ID of the cluster of hosts; the group ID is meaningless if the sender is restored into another
+ *     cluster
+ * @param group the ID of the recipient, or of its first shard
+ * @param senderCluster the sender's own cluster ID, which changes when the sender is restored or recovered
  */
 public record Binding(long cluster, long group, long senderCluster) {
-    /** Of a recipient that is known by its name alone. */
+    /** The binding of a recipient that is known only by its name. */
     public static final Binding NONE = new Binding(0, 0, 0);
 
     ByteWriter write(ByteWriter out) {

@@ -83,7 +83,7 @@ public final class ChangeDetector {
     }
 
     private void onDifference(EffectEntry.Digest digest, long index) {
-        // After a rollback, the agreement is that of the newer application.
+        // A lower version is not refused: after a rollback, the stored agreement belongs to the newer application.
         if (agreed().covers(digest) && ownVersion >= digest.applicationVersion()) {
             throw new EffectHandler.MismatchException(describe(digest)
                     + "It would repeat, lose or undo events, messages or timers. If a rule has changed, start the previous application"

@@ -9,35 +9,43 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The digests of the effects that the log has not recorded yet, one for each command. A digest covers what decides whether an effect is
- * carried out once: its topic or recipient, its id, and a timer's name and time. It leaves out the payloads, whose encodings may change.
- * The arithmetic is a part of the log's format. Not thread-safe.
+ * The digests of the effects that are not recorded in the log yet, one per command. A digest covers everything that
+ * decides whether an effect is carried out exactly once: its topic or recipient, its ID, and a timer's name and due
+ * time. It omits the payloads, whose encodings may change. The arithmetic is part of the log format. Not thread-safe.
  */
 final class EffectDigests {
-    /** Only reached if a leader logs commands but no digests. The effects of these commands then stay unchecked. */
+    /**
+     * The maximum number of unrecorded commands. It is reached only if a leader logs commands but no digests, and the
+     * effects of those commands then remain unchecked.
+     */
     private static final int MAX_COMMANDS = 1 << 18;
 
     private record OfCommand(long index, long digest) {}
 
-    /** Invariant: their indexes ascend, and are above {@link #recorded}. */
+    /** The unrecorded digests. Their indexes are ascending, and greater than {@link #recorded}. */
     private final Deque<OfCommand> open = new ArrayDeque<>();
 
-    /** The log has recorded the effects of all entries up to this one. 0 until the group has switched to level 8. */
+    /**
+     * The index up to which the log has recorded the effects of all entries; 0 until the group has switched to level 8.
+     */
     private volatile long recorded;
 
-    /** The last entry that could have had effects, since it must be recorded too that it had none. Invariant: it is applied completely. */
+    /**
+     * The index of the last fully applied entry that could have had effects. An absence of effects must be recorded
+     * too.
+     */
     private volatile long last;
 
-    // The entry that is being applied. Applier thread only.
+    // The digest of the entry that is being applied. Applier thread only.
     private boolean touched;
     private long current;
 
-    /** The digest of one effect. That of an entry is their sum. */
+    /** Returns the digest of one effect. The digest of an entry is the sum over its effects. */
     static long of(char kind, int position, String name, long number) {
         return mix(mix(mix((long) kind << Integer.SIZE | position) + name.hashCode()) + number);
     }
 
-    /** The finalizer of SplitMix64. */
+    /** Mixes the bits of a value with the finalizer of SplitMix64. */
     private static long mix(long value) {
         long bits = (value ^ (value >>> 30)) * 0xbf58_476d_1ce4_e5b9L;
         bits = (bits ^ (bits >>> 27)) * 0x94d0_49bb_1331_11ebL;
@@ -59,12 +67,18 @@ final class EffectDigests {
         return recorded;
     }
 
-    /** Whether an effect may be carried out: its entry's digest is in the log, or the group logs none. */
+    /**
+     * Returns whether an effect may be carried out, because its entry's digest is in the log or the group logs no
+     * digests.
+     */
     boolean covers(Item effect) {
         return !isOn() || effect.id().index() <= recorded;
     }
 
-    /** Adds effects to the entry that is being applied; 0 if the application was called and made none. */
+    /**
+     * Adds a digest to the entry that is being applied. A digest of 0 records that the application was called and
+     * produced no effects.
+     */
     void add(long digest) {
         if (isOn()) {
             touched = true;
@@ -76,7 +90,7 @@ final class EffectDigests {
         return touched;
     }
 
-    /** Ends an entry that is touched. Returns whether the leader has to learn of it. */
+    /** Finishes an entry to which a digest was added. Returns whether the leader must be woken to log it. */
     boolean endEntry(long index) {
         Check.that(index > last, "the effects of entry %d follow those of %d", index, last);
         if (open.size() == MAX_COMMANDS) {
@@ -97,17 +111,17 @@ final class EffectDigests {
         return last != recorded;
     }
 
-    /** The entry that records all that is open; null if nothing is. */
+    /** Returns the log entry that records all unrecorded digests, or null if there are none. */
     EffectEntry.@Nullable Digest next(int applicationVersion) {
         return !isOpen() ? null : new EffectEntry.Digest(recorded, last, sumTo(last), applicationVersion);
     }
 
-    /** False for an entry that is late or repeated. */
+    /** Returns whether a digest entry directly follows the recorded ones, and so is neither stale nor a duplicate. */
     boolean isNext(EffectEntry.Digest entry) {
         return isOn() && entry.after() == recorded;
     }
 
-    /** Whether this member had the effects of the next entry. */
+    /** Returns whether this member's effects match the given digest entry. */
     boolean agreesWith(EffectEntry.Digest entry) {
         return sumTo(entry.last()) == entry.digest();
     }

@@ -12,13 +12,16 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The data of an entry that concerns effects: the kind {@link Envelope#EFFECTS}, a type, and its fields. */
+/**
+ * The data of a log entry about effects. It is encoded as the kind {@link Envelope#EFFECTS}, a type number, and the
+ * type's fields.
+ */
 public sealed interface EffectEntry {
     byte[] encode();
 
     /**
-     * Gives a group its {@link Origin}. A repetition changes nothing, except that a copy under another name gets the new identity.
-     * It also drops that copy's messages, which the original delivers.
+     * Gives a group its {@link Origin}. A second such entry changes nothing, except in a copy under another name: the
+     * copy gets the new identity, and drops its pending messages because the original delivers them.
      */
     record Begin(long identity, String group, boolean active, long cluster) implements EffectEntry {
         @Override
@@ -32,9 +35,9 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * A command with a key.
+     * A command with an idempotency key.
      *
-     * @param expiryMillis the leader's choice; 0 in a request
+     * @param expiryMillis the key's expiry time, which the leader sets; 0 in a request
      */
     @SuppressWarnings("ArrayRecordComponent") // Entries are never compared.
     record Keyed(long expiryMillis, byte[] key, byte[] command) implements EffectEntry {
@@ -54,14 +57,14 @@ public sealed interface EffectEntry {
                     .array();
         }
 
-        /** Copies an encoded entry. */
+        /** Returns a copy of an encoded entry with the given expiry time. */
         public static byte[] withExpiry(byte[] data, long expiryMillis) {
             return ByteBuffer.wrap(data.clone())
                     .putLong(EXPIRY_OFFSET, expiryMillis)
                     .array();
         }
 
-        /** The key of an encoded entry, as the name of an {@link Item}. */
+        /** Returns the key of an encoded entry, in the form of an {@link Item}'s name. */
         public static String nameIn(byte[] data) {
             int length = ByteBuffer.wrap(data).getInt(KEY_OFFSET - Integer.BYTES);
             return Item.nameOf(Arrays.copyOfRange(data, KEY_OFFSET, KEY_OFFSET + length));
@@ -73,7 +76,10 @@ public sealed interface EffectEntry {
         }
     }
 
-    /** Fires the first timer, if it is due at the entry's time. So late or repeated entries can neither reorder nor repeat one. */
+    /**
+     * Fires the earliest timer, if it is due at the entry's time. Late or duplicate entries therefore cannot reorder or
+     * repeat a timer.
+     */
     record Fire() implements EffectEntry {
         @Override
         public byte[] encode() {
@@ -81,7 +87,10 @@ public sealed interface EffectEntry {
         }
     }
 
-    /** Removes the effects up to an id from each of some outboxes. It first raises the {@linkplain Marks mark}. */
+    /**
+     * Removes the effects up to a given ID from each listed outbox, after raising the group's
+     * {@linkplain Marks backup mark}.
+     */
     record Acknowledge(long mark, Map<Address, EffectId> ids) implements EffectEntry {
         @Override
         public byte[] encode() {
@@ -101,10 +110,10 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * A {@link Message} from another group. It counts only if it is the next one of its sender.
+     * Applies a {@link Message} from another group, but only if it is the next message of its sender.
      *
-     * @param predecessor null if it may follow any earlier message
-     * @param refusal why this group's leader has refused it; empty if it has not
+     * @param predecessor the sender's previous message; null if this message may follow any earlier one
+     * @param refusal the reason why this group's leader has refused the message; empty if the message was accepted
      */
     @SuppressWarnings("ArrayRecordComponent") // Entries are never compared.
     record Receive(
@@ -131,7 +140,10 @@ public sealed interface EffectEntry {
         }
     }
 
-    /** Lets a restored cluster publish. With {@link Origin#HELD_COPY} it holds the effects of a copy. */
+    /**
+     * Allows a restored cluster to publish events. With {@link Origin#HELD_COPY} as the cluster, it instead holds back
+     * the effects of a copy.
+     */
     record Release(long cluster) implements EffectEntry {
         @Override
         public byte[] encode() {
@@ -139,7 +151,7 @@ public sealed interface EffectEntry {
         }
     }
 
-    /** Lets the next message to a group follow any earlier one. */
+    /** Allows the next message to a group to follow any earlier message. */
     record AcceptGap(String group) implements EffectEntry {
         @Override
         public byte[] encode() {
@@ -147,7 +159,10 @@ public sealed interface EffectEntry {
         }
     }
 
-    /** Like {@link Resolve}, and binds the recipient unless it is bound to a later group. Needs the level of placement, like the next. */
+    /**
+     * Resolves a recipient like {@link Resolve}, and binds it unless it is already bound to a later group. Requires
+     * level 7.
+     */
     record Bind(String recipient, int shards, Binding binding) implements EffectEntry {
         @Override
         public byte[] encode() {
@@ -156,9 +171,11 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * Returns the messages to a recipient that does not exist, and forgets it, if it still has this binding.
+     * Returns the pending messages for a recipient that does not exist to their sender, and forgets the recipient,
+     * provided that it still has this binding. Requires level 7.
      *
-     * @param last for a recipient that is not resolved: later messages stay, since it may have been created for them
+     * @param last the last message to return if the recipient is unresolved; later messages stay, because the recipient
+     *     may have been created in the meantime
      */
     record Abandon(String recipient, Binding binding, EffectId last) implements EffectEntry {
         @Override
@@ -167,7 +184,10 @@ public sealed interface EffectEntry {
         }
     }
 
-    /** Switches a group to the rules of level 8. The types from here on need that level, and follow this entry. */
+    /**
+     * Switches a group to the rules of level 8. All types with a higher number require at least that level, and are
+     * logged only after a switch.
+     */
     record StartRecording() implements EffectEntry {
         @Override
         public byte[] encode() {
@@ -176,9 +196,10 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * The {@linkplain EffectDigests digest} of the effects that the entries after {@code after}, up to {@code last}, had on the leader.
+     * The leader's {@linkplain EffectDigests digest} of the effects of the entries after {@code after}, up to and
+     * including {@code last}.
      *
-     * @param applicationVersion that of the leader
+     * @param applicationVersion the leader's application version
      */
     record Digest(long after, long last, long digest, int applicationVersion) implements EffectEntry {
         @Override
@@ -193,12 +214,13 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * Fires a timer, unless it was cancelled or replaced, or another one must fire first. The result tells whether it has.
+     * Fires a named timer, unless the timer was cancelled or replaced, or another timer must fire first. The entry's
+     * result is whether the timer fired.
      *
-     * @param index that of the entry which has scheduled it
-     * @param dueMillis its time on the leader
-     * @param firstMillis the time of the leader's first timer
-     * @param knownIndex the leader knew the timers of all entries up to this one
+     * @param index the index of the entry that scheduled the timer
+     * @param dueMillis the timer's due time on the leader
+     * @param firstMillis the due time of the leader's earliest timer
+     * @param knownIndex the index up to which the leader knew the timers of all entries
      */
     record FireTimer(String name, long index, long dueMillis, long firstMillis, long knownIndex)
             implements EffectEntry {
@@ -213,7 +235,10 @@ public sealed interface EffectEntry {
                     .toByteArray();
         }
 
-        /** True of every earlier timer if the members agree. One that a changed leader does not have holds up no other. */
+        /**
+         * Returns whether an earlier timer must fire first. That is always true if the members' effects match. A timer
+         * that a changed leader does not have never blocks other timers.
+         */
         boolean waitsFor(Item earlier) {
             return earlier.id().index() > knownIndex
                     || (firstMillis <= earlier.timeMillis() && earlier.timeMillis() <= dueMillis);
@@ -225,7 +250,7 @@ public sealed interface EffectEntry {
         }
     }
 
-    /** Removes up to a number of keys that have expired at the entry's time. */
+    /** Removes up to {@code limit} idempotency keys that have expired at the entry's time. */
     record ExpireKeys(int limit) implements EffectEntry {
         @Override
         public byte[] encode() {
@@ -234,9 +259,10 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * Accepts exactly one gap: the next message to a group follows {@code received} in place of {@code delivered}.
+     * Accepts one specific gap: the next message to a group names {@code received} as its predecessor instead of
+     * {@code delivered}.
      *
-     * @param received the recipient's last message from this group
+     * @param received the last message that the recipient has received from this group
      */
     record CloseGap(String group, EffectId delivered, Receipt received) implements EffectEntry {
         @Override
@@ -247,9 +273,10 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * Closes a group for its deletion: commands, timers and messages whose entries are before a time are not applied.
+     * Fences a group for its deletion. Commands, timers and messages are not applied if their entry's time is before
+     * {@code untilMillis}.
      *
-     * @param cluster the group's cluster id. The leader of a restored group, which has another one, opens it
+     * @param cluster the group's cluster ID; a restored group has a different ID, so its leader removes the fence
      */
     record CloseGroup(long untilMillis, long cluster) implements EffectEntry {
         public static final CloseGroup OPEN = new CloseGroup(0, 0);

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Applies the entries that concern effects. The outcome depends on the log alone, and on no setting or clock of this member. */
+/**
+ * Applies the log entries about effects. The outcome depends only on the log, and not on this member's settings or
+ * clock.
+ */
 public final class EffectRules<C, R extends @Nullable Object> implements EffectHandler<C, R> {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -34,15 +37,18 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
     private final UnaryOperator<String> names;
     private final ChangeDetector detector;
 
-    /** Null if the application's commands have no effects. */
+    /** The state machine, if its commands have effects; otherwise null. */
     private final @Nullable ActiveStateMachine<C, R> active;
 
-    /** Whether the machine is active, and claims that it has always been. */
+    /**
+     * Whether the state machine has effects, and its settings say that it has had them since the cluster's first
+     * command.
+     */
     private final boolean activeFromStart;
 
     private long term;
 
-    /** Whether the machine has been given a command or a snapshot. */
+    /** Whether the state machine has applied a command or restored a snapshot. */
     private volatile boolean hasHistory;
 
     public EffectRules(Settings<C, R, ?> settings) {
@@ -67,7 +73,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         return detector;
     }
 
-    /** Thread-safe. */
+    /** Returns whether the state machine has applied a command or restored a snapshot. Thread-safe. */
     public boolean hasHistory() {
         return hasHistory;
     }
@@ -174,7 +180,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
 
     private void compare(EffectEntry.Digest entry, long index) {
         if (state.digests.isNext(entry)) {
-            // In this order, since a leader carries out the effects as soon as they count as recorded.
+            // Check the digest first, because a leader carries out the effects as soon as they count as recorded.
             detector.onDigest(entry, index, state.digests.agreesWith(entry));
             synchronized (state) {
                 state.digests.recordTo(entry.last());
@@ -220,7 +226,10 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         }
     }
 
-    /** Each message becomes a timer, so that its return is a command of its own. A return has nobody left to take it. */
+    /**
+     * Returns the pending messages for a missing recipient to this group. Each message becomes a timer, so that its
+     * return is applied as a separate command. Messages that were themselves returns are dropped.
+     */
     private void abandon(EntryInfo entry, EffectEntry.Abandon abandon) throws MalformedException {
         String reason = state.outboxes.recipients().containsKey(abandon.recipient())
                 ? Message.RECIPIENT_DELETED
@@ -261,7 +270,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         state.used = true;
     }
 
-    /** Returns whether a timer has fired. */
+    /** Fires a timer if the entry allows it, and returns whether a timer fired. */
     private boolean fire(EntryInfo entry, EffectEntry fire, Commands<R> commands) throws MalformedException {
         Item timer = takeTimer(fire, millisOf(entry));
         if (timer == null) {
@@ -272,7 +281,7 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
             return true;
         }
         try {
-            // The machine may change the bytes of its command, which a snapshot may still have to write.
+            // Pass a copy, because the state machine may modify the bytes while a snapshot still has to write them.
             commands.apply(entry, timer.payload().clone());
         } catch (CommandRefusedException e) {
             countRefusal(entry, timer, e);
@@ -292,7 +301,10 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         }
     }
 
-    /** Logs ever fewer of them, since an application may refuse timers as a matter of course. */
+    /**
+     * Counts a refused timer. Refusals are logged at exponentially growing intervals, because an application may refuse
+     * timers routinely.
+     */
     private void countRefusal(EntryInfo entry, Item timer, CommandRefusedException refusal) {
         long count;
         synchronized (state) {
@@ -340,7 +352,10 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         return state.receiptFor(receive.sender());
     }
 
-    /** The return is addressed like a message with a key, so that it keeps its place among those to the same shard. */
+    /**
+     * Queues the return of a refused message to its sender. The sender's shard number serves as the key hash, so the
+     * return keeps its order among the messages to that shard.
+     */
     private void queueReturn(EntryInfo entry, String sender, Message refused, String reason) {
         long shard = GroupNames.numberOf(sender);
         Message message = Message.returnOf(refused.body(), GroupNames.setOf(state.origin.group()), reason, shard);
@@ -383,7 +398,10 @@ public final class EffectRules<C, R extends @Nullable Object> implements EffectH
         return entry.time().orElse(Instant.EPOCH).toEpochMilli();
     }
 
-    /** A snapshot from before the effects could not be told from one of an application that has run without them. */
+    /**
+     * Returns whether a snapshot may be taken. A snapshot from before effects were enabled could not be distinguished
+     * from one of an application that has run without effects.
+     */
     @Override
     public boolean mayPin() {
         return (!activeFromStart || state.origin.active()) && detector.mayPin(state.recordedIndex());

@@ -23,38 +23,45 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated effects of a group. Only {@link EffectRules} changes them, on the applier thread and under this object's lock,
- * which it never holds while the application runs. The public methods are for the leader's work, and any thread may call them.
+ * The replicated effects of a group. Only {@link EffectRules} modifies them, on the applier thread and under this
+ * object's lock, which is never held while application code runs. The public methods serve the leader's work, and may
+ * be called from any thread.
  */
 public final class EffectState {
-    /** Why a group refuses commands before its deletion. */
+    /** The reason that a group gives for refusing commands before its deletion. */
     public static final String CLOSED = "the group is being deleted";
 
     private static final int FIRST_VERSION = 1;
 
-    /** Adds the bindings. It is written only if there are any. */
+    /** The snapshot version that adds the recipients' bindings. It is written only if there are bindings. */
     private static final int WITH_BINDINGS = 2;
 
-    /** Adds the digests and the end of a closure. It is written from {@link EffectEntry.StartRecording} on. */
+    /**
+     * The snapshot version that adds the digests and the deletion fence. It is written from
+     * {@link EffectEntry.StartRecording} on.
+     */
     private static final int WITH_DIGESTS = 3;
 
-    /** Has the layout of version 3. It is written from {@link EffectEntry.StartNormalizing} on. */
+    /**
+     * The snapshot version that is written from {@link EffectEntry.StartNormalizing} on. It has the same layout as
+     * version 3.
+     */
     private static final int NORMALIZING = 4;
 
     private static final int MAX_DESCRIBED = 5;
 
-    /** The estimated heap of each part, in bytes. */
+    /** The estimated heap usage of the backlog, the timers and the idempotency keys, in bytes. */
     public record Sizes(long backlog, long timers, long keys) {
         public static final Sizes NONE = new Sizes(0, 0, 0);
     }
 
     /**
-     * The oldest effects of an outbox that have not been sent.
+     * The oldest unsent effects of an outbox.
      *
-     * @param predecessor the effect before the first item
-     * @param acceptsGap whether the first item may follow any other
-     * @param mark the sender's {@linkplain Marks mark}
-     * @param items at least one
+     * @param predecessor the effect that precedes the first item
+     * @param acceptsGap whether the first item may follow any other effect
+     * @param mark the sender's {@linkplain Marks backup mark}
+     * @param items at least one effect
      */
     public record Batch(
             Address address, Origin origin, EffectId predecessor, boolean acceptsGap, long mark, List<Item> items) {
@@ -63,10 +70,10 @@ public final class EffectState {
         }
     }
 
-    /** An outbox that is not empty. */
+    /** A summary of a non-empty outbox. */
     public record Pending(Address address, int count, long bytes, Item oldest, EffectId newest) {}
 
-    /** The numbers of an {@code EffectsStatus}. The times are {@link Long#MAX_VALUE} without a timer or key. */
+    /** The counters for an {@code EffectsStatus}. A time is {@link Long#MAX_VALUE} if there is no timer or no key. */
     public record Counts(
             int timers, long firstTimerMillis, int keys, long firstExpiryMillis, long returned, long refusedTimers) {}
 
@@ -78,23 +85,29 @@ public final class EffectState {
 
     volatile EffectEntry.CloseGroup closure = EffectEntry.CloseGroup.OPEN;
 
-    /** How many commands of timers this member has refused since its start. No replicated state. */
+    /** The number of timer commands that the state machine has refused since this member started. Not replicated. */
     long refusedTimers;
 
-    /** The last message from each sender, by its identity. */
+    /** The ID of the last message received from each sender, by the sender's identity. */
     final NavigableMap<Long, EffectId> received = new TreeMap<>();
 
     long returned;
 
-    /** Whether a recipient's deletion may have returned messages. No replicated state, so a snapshot gives only an estimate. */
+    /**
+     * Whether the deletion of a recipient may have returned messages. Not replicated, so the value is only an estimate
+     * after a snapshot is restored.
+     */
     volatile boolean mayHaveAbandoned;
 
-    /** An entry that this member has applied: the last one, or 0 behind a snapshot and before the effects begin. */
+    /** The index of the last applied entry; 0 before effects begin, and directly after a snapshot is restored. */
     volatile long appliedIndex;
 
     volatile Origin origin = Origin.NONE;
 
-    /** Whether snapshots have effects. Until then they have the bytes of earlier versions. */
+    /**
+     * Whether the group has used effects or idempotency keys. Until then, its snapshots keep the format of earlier
+     * releases.
+     */
     volatile boolean used;
 
     volatile boolean normalizing;
@@ -103,17 +116,23 @@ public final class EffectState {
     private LongConsumer onChange = growthBytes -> {};
     Runnable onUnrecorded = () -> {};
 
-    /** Sets who is told of each change, and of the bytes that it has added, on the applier thread. Called before the applier runs. */
+    /**
+     * Sets the listener that is called on the applier thread after each change, with the number of bytes added. Must be
+     * called before the applier runs.
+     */
     public void onChange(LongConsumer listener) {
         onChange = listener;
     }
 
-    /** Sets who is told that there is a {@link #nextDigest}, in the same way. */
+    /**
+     * Sets the listener that is called on the applier thread when a {@link #nextDigest} becomes available. Must be
+     * called before the applier runs.
+     */
     public void onUnrecorded(Runnable listener) {
         onUnrecorded = listener;
     }
 
-    /** Called after a change, without the lock. */
+    /** Updates the sizes and notifies the listener after a change. Called without the lock. */
     void changed() {
         Sizes before = sizes;
         Sizes after = measure();
@@ -123,7 +142,10 @@ public final class EffectState {
                 + Math.max(0, after.keys - before.keys));
     }
 
-    /** The same after a snapshot, whose effects no single command has added. */
+    /**
+     * Updates the sizes and notifies the listener after a snapshot was restored. Reports no growth, because no single
+     * command added these effects.
+     */
     void replaced() {
         sizes = measure();
         onChange.accept(0);
@@ -137,22 +159,22 @@ public final class EffectState {
         return used;
     }
 
-    /** Whether the group follows the rules of level 8. */
+    /** Returns whether the group logs digests of its effects, which it does from level 8 on. */
     public boolean isRecording() {
         return digests.isOn();
     }
 
-    /** Whether the group follows the rules of level 9. */
+    /** Returns whether the group's log has switched to level 9, so that the calls of each command are normalized. */
     public boolean isNormalizing() {
         return normalizing;
     }
 
-    /** The last entry whose effects the log has recorded. */
+    /** Returns the index of the last entry whose effects are covered by a digest in the log. */
     public long recordedIndex() {
         return digests.recorded();
     }
 
-    /** Null if the log has recorded all effects. */
+    /** Returns the next digest entry to log, or null if the log already covers all effects. */
     public synchronized EffectEntry.@Nullable Digest nextDigest(int applicationVersion) {
         return digests.next(applicationVersion);
     }
@@ -225,7 +247,10 @@ public final class EffectState {
         return found.isEmpty() ? "nothing" : Message.shortened(text).replaceAll("\\p{Cc}", " ");
     }
 
-    /** Returns null if the outbox has no recorded effect after an id. A batch ends with the item that reaches {@code maxBytes}. */
+    /**
+     * Returns the effects of an outbox that follow {@code sent} and are covered by a digest, or null if there are none.
+     * The batch ends with the item that reaches {@code maxBytes}.
+     */
     public synchronized @Nullable Batch batchAfter(Address address, EffectId sent, long maxBytes) {
         Outbox outbox = outboxes.all().get(address);
         if (outbox == null) {
@@ -251,12 +276,15 @@ public final class EffectState {
                         items);
     }
 
-    /** The recipients that have been resolved. */
+    /** Returns the names of the resolved recipients. */
     public synchronized List<String> recipients() {
         return List.copyOf(outboxes.recipients().keySet());
     }
 
-    /** The recipients, resolved or not. From level 7 on they include the senders, which are bound before their first message. */
+    /**
+     * Returns the names of all recipients, resolved or not. From level 7 on, they include this group's senders, which
+     * are bound before their first message.
+     */
     public synchronized Set<String> partners() {
         Set<String> names = new TreeSet<>(outboxes.recipients().keySet());
         outboxes.all().keySet().stream()
@@ -265,7 +293,7 @@ public final class EffectState {
         return names;
     }
 
-    /** Null if the recipient is not resolved. */
+    /** Returns a recipient's binding, or null if the recipient is not resolved. */
     public synchronized @Nullable Binding bindingOf(String recipient) {
         return outboxes.recipients().containsKey(recipient) ? outboxes.bindingOf(recipient) : null;
     }
@@ -278,12 +306,12 @@ public final class EffectState {
         return outboxes.hasPending(recipient);
     }
 
-    /** How many refused messages are on their way back to a group or a set. */
+    /** Returns the number of refused messages that are waiting to be returned to a group or a set of shards. */
     public synchronized long countReturns(String sender) {
         return outboxes.countReturns(sender);
     }
 
-    /** The timers that may fire now, in their order. */
+    /** Returns the timers that may fire now, in firing order. */
     public synchronized List<Item> dueTimers(long nowMillis, int limit) {
         return timers.first(limit, timer -> timer.timeMillis() <= nowMillis && digests.covers(timer));
     }
@@ -297,7 +325,10 @@ public final class EffectState {
         return outbox == null ? 0 : outbox.placeAfter(id);
     }
 
-    /** See {@link Outbox#lastUpTo}. With {@link EffectId#NONE} it is the last message that the group has acknowledged. */
+    /**
+     * Returns the last message to a group up to the given ID, as defined by {@link Outbox#lastUpTo}. For
+     * {@link EffectId#NONE}, that is the last message that the group has acknowledged.
+     */
     public synchronized EffectId lastMessageUpTo(String group, EffectId id) {
         Outbox outbox = outboxes.all().get(Address.ofGroup(group));
         return outbox == null ? EffectId.NONE : outbox.lastUpTo(id);
@@ -322,18 +353,18 @@ public final class EffectState {
         return keys.bytesDue(nowMillis);
     }
 
-    /** Whether a key is kept, and has not expired. */
+    /** Returns whether an idempotency key is stored and has not expired. */
     public synchronized boolean hasKey(String name, long nowMillis) {
         Item key = keys.get(name);
         return key != null && key.timeMillis() > nowMillis;
     }
 
-    /** How far this group has got with the messages of a sender. */
+    /** Returns the receipt for the last message that this group has received from a sender. */
     public synchronized Receipt receiptFor(long sender) {
         return new Receipt(received.getOrDefault(sender, EffectId.NONE), marks.current());
     }
 
-    /** Reads this state if this member has applied an entry, and otherwise returns null. */
+    /** Returns the result of {@code reader} if this member has applied the given index, and null otherwise. */
     public synchronized <T> @Nullable T ifApplied(long index, Supplier<T> reader) {
         return appliedIndex >= index ? reader.get() : null;
     }
@@ -346,12 +377,12 @@ public final class EffectState {
         return marks.current();
     }
 
-    /** See {@link Marks#lastIndexBefore}. */
+    /** Returns the index of the last entry before a backup mark, as defined by {@link Marks#lastIndexBefore}. */
     public synchronized OptionalLong lastIndexBefore(long mark) {
         return marks.lastIndexBefore(mark);
     }
 
-    /** Copies references, but no effects. Applier thread only. */
+    /** Captures the state for a snapshot by copying references to the immutable effects. Applier thread only. */
     StateMachine.PinnedState pin() {
         Origin pinnedOrigin = origin;
         long mark = marks.current();
@@ -396,7 +427,7 @@ public final class EffectState {
         };
     }
 
-    /** Frees the heap before a snapshot is read. */
+    /** Discards the effects, to free the heap before a snapshot is read. */
     synchronized void clear() {
         outboxes = new Outboxes();
         timers = new Schedule();
@@ -405,7 +436,7 @@ public final class EffectState {
         appliedIndex = 0;
     }
 
-    /** Reads a snapshot without this object's lock, since the node's loop needs that lock for the status. */
+    /** Reads a snapshot. The lock is not held while reading, because the node's loop needs it for the status. */
     void restore(InputStream source) throws IOException {
         DataInputStream in = Pieces.readFrom(source);
         int version = in.readUnsignedByte();

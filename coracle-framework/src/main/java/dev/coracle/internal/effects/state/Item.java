@@ -11,21 +11,26 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * One pending event, message, timer or key. Immutable, so a snapshot pins it by its reference.
+ * One pending event, message, timer or idempotency key. Immutable, so a snapshot only needs to hold a reference.
  *
- * @param timeMillis when an event or a message was made, when a timer is due, or when a key expires
- * @param name that of a timer or a key, as {@link #nameOf} makes it; otherwise empty
- * @param payload must not be changed
+ * @param timeMillis the creation time of an event or a message, the due time of a timer, or the expiry time of a key
+ * @param name the name of a timer or a key, as produced by {@link #nameOf}; otherwise empty
+ * @param payload the encoded content, which must not be modified
  */
 @SuppressWarnings("ArrayRecordComponent") // Items are never compared.
 public record Item(EffectId id, long timeMillis, String name, byte[] payload) {
-    /** This object, its id, the header of its payload, and its place in a list. */
+    /**
+     * The estimated heap overhead of an item: this object, its ID, the payload's array header, and its slot in a list.
+     */
     private static final int OVERHEAD_BYTES = 96;
 
-    /** A name's objects, and the nodes of a {@link Schedule}. */
+    /** The additional heap overhead of a named item: the name's objects, and the nodes of a {@link Schedule}. */
     private static final int NAMED_OVERHEAD_BYTES = 160;
 
-    /** One character for each byte, so that a name survives a snapshot even if it is no valid Unicode. */
+    /**
+     * Converts bytes to a name with one character per byte, so that the name survives a snapshot even if it is not
+     * valid Unicode.
+     */
     public static String nameOf(byte[] bytes) {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
@@ -34,7 +39,7 @@ public record Item(EffectId id, long timeMillis, String name, byte[] payload) {
         return name.getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    /** An estimate of the heap that it takes. */
+    /** Returns this item's estimated heap usage. */
     public long bytes() {
         return OVERHEAD_BYTES + (long) payload.length + (name.isEmpty() ? 0 : NAMED_OVERHEAD_BYTES + name.length());
     }
@@ -54,7 +59,7 @@ public record Item(EffectId id, long timeMillis, String name, byte[] payload) {
 
     private static byte[] readBytes(DataInputStream in) throws IOException {
         int length = in.readInt();
-        // readNBytes allocates only for bytes that exist.
+        // A corrupt length cannot exhaust the heap, because readNBytes allocates only for bytes that exist.
         byte[] bytes = in.readNBytes(Math.max(0, length));
         if (bytes.length != length) {
             throw new EOFException("an effect of " + length + " bytes ends after " + bytes.length);

@@ -16,13 +16,16 @@ import java.util.function.Function;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Applies a command once for its key, and keeps its outcome until the key expires. Applier thread only. */
+/**
+ * Applies a command at most once per idempotency key, and stores its outcome until the key expires. Applier thread
+ * only.
+ */
 final class KeyRules<R extends @Nullable Object> {
-    /** How many expired keys one entry removes, so that none takes long. */
+    /** The maximum number of expired keys that one keyed command removes, so that no entry takes long to apply. */
     private static final int MAX_REMOVALS = 16;
 
-    // The payload of a key is the checksum and the length of its command, one of these bytes, and the result or the
-    // reason.
+    // A key's payload consists of its command's checksum and length, one of these outcome codes, and the result or the
+    // reason for the refusal.
     private static final byte RESULT = 0;
     private static final byte NULL_RESULT = 1;
     private static final byte REFUSED = 2;
@@ -48,7 +51,7 @@ final class KeyRules<R extends @Nullable Object> {
             return repeat(known, fingerprint);
         }
         if (state.isClosed(nowMillis)) {
-            // The key must not keep this refusal, since the deletion may fail.
+            // Do not store this refusal under the key, because the deletion may still fail.
             return new Sessions.Outcome.Refused(Failure.Kind.REFUSED_CONFIG, EffectState.CLOSED);
         }
         Sessions.Outcome outcome;
@@ -74,7 +77,7 @@ final class KeyRules<R extends @Nullable Object> {
         }
     }
 
-    /** The caller holds the state's lock. */
+    /** Removes up to {@code limit} expired keys. The caller must hold the state's lock. */
     void expire(long nowMillis, int limit) {
         int removed = 0;
         while (removed < limit && state.keys.takeDue(nowMillis) != null) {

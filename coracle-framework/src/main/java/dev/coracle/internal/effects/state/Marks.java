@@ -5,17 +5,17 @@ import java.util.Deque;
 import java.util.OptionalLong;
 
 /**
- * The marks at which the groups of a host's backup are cut. Messages and acknowledgements carry their sender's mark, and raise that of
- * their receiver before they count. So a log that ends before a mark has nothing that another group did after that mark. Not
- * thread-safe.
+ * A group's backup mark: a logical barrier at which the groups of a consistent backup are cut. Messages and
+ * acknowledgements carry their sender's mark, and raise their receiver's mark before they take effect. A log that ends
+ * before a mark therefore contains nothing that another group did after that mark. Not thread-safe.
  */
 final class Marks {
-    /** Enough for all backups that a host sends at once. */
+    /** The number of mark increases to remember, which is enough for all backups that a host sends concurrently. */
     private static final int KEPT_RAISES = 32;
 
     private record Raise(long from, long to, long index) {}
 
-    /** The last raises that this member has applied itself. They are no replicated state. */
+    /** The most recent mark increases that this member has applied itself. Not replicated. */
     private final Deque<Raise> raises = new ArrayDeque<>();
 
     private long current;
@@ -38,7 +38,10 @@ final class Marks {
         }
     }
 
-    /** The index of the last entry before a mark; empty if this member has not seen it being reached. */
+    /**
+     * Returns the index of the last entry before the given mark was reached, or empty if this member has not applied
+     * that increase.
+     */
     OptionalLong lastIndexBefore(long mark) {
         return raises.stream()
                 .filter(raise -> raise.from < mark && mark <= raise.to)

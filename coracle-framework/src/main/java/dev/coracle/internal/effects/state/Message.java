@@ -8,24 +8,29 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The payload of an {@link Item} that goes to another group.
+ * The payload of an {@link Item} that is sent to another group.
  *
- * @param keyHash chooses the shard; -1 without a key
+ * @param keyHash selects the recipient's shard; -1 without a key
  * @param version the application version that the command needs
- * @param type the type that the recipient must have; empty for a return, which any type takes
- * @param body the command, or the content of a return; must not be changed
+ * @param type the type that the recipient must have; empty for a returned message, which every type accepts
+ * @param body the command, or the content of a returned message; must not be modified
  */
 @SuppressWarnings("ArrayRecordComponent") // Messages are never compared.
 public record Message(long keyHash, int version, String type, byte[] body) {
-    /** The most that an entry adds to a message's command: names, ids, and the reason of a refusal. */
+    /**
+     * The maximum overhead that a log entry adds to a message's command, for names, IDs and the reason for a refusal.
+     */
     public static final int OVERHEAD_BYTES = 4 << 10;
 
-    /** The reason for the return of a deleted recipient's messages. Snapshots have these words, and they decide the kind. */
+    /**
+     * The reason given when the messages to a deleted recipient are returned. Never change this string: it is stored in
+     * snapshots, and determines the kind of the return.
+     */
     static final String RECIPIENT_DELETED = "the group was deleted, and may have applied the message before";
 
     private static final int MAX_REASON_CHARS = 800;
 
-    /** The return of a command, for the shard with a number. */
+    /** Creates the message that returns a command to the sender's shard with the given number. */
     static Message returnOf(byte[] command, String recipient, String reason, long shard) {
         byte[] body = new ByteWriter()
                 .text(recipient)
@@ -69,17 +74,17 @@ public record Message(long keyHash, int version, String type, byte[] body) {
         return message;
     }
 
-    /** The {@link #keyHash} of an encoded message. */
+    /** Returns the {@link #keyHash} of an encoded message. */
     static long keyHashOf(byte[] encoded) {
         return ByteBuffer.wrap(encoded).getLong();
     }
 
-    /** The {@link #version} of an encoded message. */
+    /** Returns the {@link #version} of an encoded message. */
     public static int versionOf(byte[] encoded) {
         return ByteBuffer.wrap(encoded).getInt(Long.BYTES);
     }
 
-    /** The {@link #type} of an encoded message. */
+    /** Returns the {@link #type} of an encoded message. */
     public static String typeOf(byte[] encoded) {
         int offset = Long.BYTES + 2 * Integer.BYTES;
         return new String(

@@ -5,15 +5,19 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 
 /**
- * Who a group is to the receivers of its effects.
+ * Identifies a group to the receivers of its effects.
  *
- * @param identity random, and never 0 once the group has {@linkplain EffectEntry.Begin begun}
- * @param group the name under which it has got that identity; empty for a single {@code Raft}
- * @param active whether its commands have effects. Otherwise it only takes messages
- * @param publishingCluster the cluster that may publish its events. A restored cluster has another id
+ * @param identity a random number, which is never 0 once the group has logged {@link EffectEntry.Begin}
+ * @param group the name under which the group got that identity; empty for a standalone {@code Raft}
+ * @param active whether the group's commands have effects; otherwise the group only receives messages
+ * @param publishingCluster the ID of the cluster that may publish the group's events; a restored cluster has a
+ *     different ID
  */
 public record Origin(long identity, String group, boolean active, long publishingCluster) {
-    /** The {@link #publishingCluster} of a copy under another name until its release. No cluster has this id. */
+    /**
+     * The {@link #publishingCluster} of a copy under another name, until an operator releases the copy. No cluster has
+     * this ID.
+     */
     public static final long HELD_COPY = 0;
 
     static final Origin NONE = new Origin(0, "", false, 0);
@@ -22,17 +26,22 @@ public record Origin(long identity, String group, boolean active, long publishin
         return identity != 0;
     }
 
-    /** False in a copy that was restored under another name, until that has its own identity. */
+    /**
+     * Returns whether the group has an identity under the given name. A copy that was restored under another name has
+     * none at first.
+     */
     public boolean hasBegunAs(String name) {
         return hasBegun() && group.equals(name);
     }
 
-    /** Whether the timers and messages wait for a release too. */
+    /**
+     * Returns whether the group is an unreleased copy, which holds back its timers and messages as well as its events.
+     */
     public boolean isHeldCopy() {
         return active && publishingCluster == HELD_COPY;
     }
 
-    /** Whether a group with this name and cluster id is held as a copy, or is about to be. */
+    /** Returns whether a group with the given name and cluster ID is held as a copy, or is about to be. */
     public boolean isUnreleasedCopy(String name, long cluster) {
         return isHeldCopy() || (active && !hasBegunAs(name) && publishingCluster != cluster);
     }

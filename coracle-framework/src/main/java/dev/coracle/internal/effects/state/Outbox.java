@@ -11,16 +11,19 @@ import org.jspecify.annotations.Nullable;
 
 /** The effects for one {@link Address} that have not been acknowledged. Not thread-safe. */
 final class Outbox {
-    /** Invariant: the items from {@link #first} on ascend by id, and are after {@link #acknowledged}. Those before are null. */
+    /**
+     * The items. From {@link #first} on, their IDs are ascending and greater than {@link #acknowledged}. Earlier slots
+     * are null.
+     */
     private final ArrayList<@Nullable Item> items = new ArrayList<>();
 
     private int first;
     private long bytes;
 
-    /** The newest item that was removed. The next message names it as its predecessor. */
+    /** The ID of the newest item that was removed. The next message names it as its predecessor. */
     private EffectId acknowledged = EffectId.NONE;
 
-    /** Whether an operator allows the next message to follow any other. */
+    /** Whether an operator has allowed the next message to follow any other message. */
     private boolean acceptsGap;
 
     int size() {
@@ -31,7 +34,7 @@ final class Outbox {
         return bytes;
     }
 
-    /** Counts from the oldest. */
+    /** Returns the item at a position, where 0 is the oldest pending item. */
     Item get(int place) {
         return Objects.requireNonNull(items.get(first + place));
     }
@@ -45,12 +48,12 @@ final class Outbox {
         bytes += item.bytes();
     }
 
-    /** The id of the effect before a place. */
+    /** Returns the ID of the effect that precedes the given position. */
     EffectId before(int place) {
         return place == 0 ? acknowledged : get(place - 1).id();
     }
 
-    /** The place of the first item after an id; the size if there is none. */
+    /** Returns the position of the first item after the given ID, or the size if there is none. */
     int placeAfter(EffectId id) {
         int low = 0;
         int high = size();
@@ -80,12 +83,15 @@ final class Outbox {
         }
     }
 
-    /** The last effect up to an id, or the last acknowledged one if that is later. It equals the id of a receiver that has no gap. */
+    /**
+     * Returns the last effect up to the given ID, or the last acknowledged effect if that is later. For the last ID of
+     * a receiver without a gap, the result equals the argument.
+     */
     EffectId lastUpTo(EffectId id) {
         return before(placeAfter(id));
     }
 
-    /** Makes an id the predecessor of the next item. No pending item may be before it. */
+    /** Makes the given ID the predecessor of the next item. No pending item may precede that ID. */
     void continueAfter(EffectId id) {
         Check.that(placeAfter(id) == 0, "an effect before entry %d is pending", id.index());
         acknowledged = id;

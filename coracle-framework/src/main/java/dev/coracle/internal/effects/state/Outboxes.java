@@ -14,16 +14,18 @@ import org.jspecify.annotations.Nullable;
 
 /** The pending events and messages of a group. Not thread-safe. */
 final class Outboxes {
-    /** A group's outbox stays when it is empty, since the next message names the last one. */
+    /**
+     * The outboxes by address. An empty outbox for a group is kept, because the next message must name its predecessor.
+     */
     private final NavigableMap<Address, Outbox> outboxes = new TreeMap<>();
 
     /** The number of shards of each resolved recipient; 0 for a single group. */
     private final NavigableMap<String, Integer> shards = new TreeMap<>();
 
-    /** Invariant: only resolved recipients have one. */
+    /** The bindings by recipient name. Only resolved recipients have a binding. */
     final NavigableMap<String, Binding> bindings = new TreeMap<>();
 
-    /** Invariant: the sum over all outboxes. */
+    /** The total size of all outboxes. */
     private long bytes;
 
     long bytes() {
@@ -34,7 +36,10 @@ final class Outboxes {
         return outboxes;
     }
 
-    /** Where the messages to a recipient wait. One for a set that has no key goes to the first shard, which returns it. */
+    /**
+     * Returns the address of the outbox for a message to a recipient. A message without a key to a set of shards goes
+     * to the first shard, which returns it.
+     */
     Address addressOf(String recipient, long keyHash) {
         Integer count = shards.get(recipient);
         if (count == null) {
@@ -49,7 +54,7 @@ final class Outboxes {
         return outbox == null ? 0 : outbox.size();
     }
 
-    /** The pending messages to one shard, or without a key to all shards of a recipient. */
+    /** Returns the number of pending messages to one shard, or to all shards of the recipient if there is no key. */
     long backlog(String recipient, long keyHash) {
         int count = shards.getOrDefault(recipient, 0);
         return keyHash >= 0 || count == 0
@@ -76,7 +81,7 @@ final class Outboxes {
         }
     }
 
-    /** Applies the entry unless the gap has changed, or its recipient is forgotten. */
+    /** Closes a gap, unless the gap has changed or its recipient is no longer known. */
     void closeGap(EffectEntry.CloseGap gap) {
         Address address = Address.ofGroup(gap.group());
         if (shards.containsKey(GroupNames.setOf(gap.group()))) {
@@ -88,7 +93,10 @@ final class Outboxes {
         }
     }
 
-    /** Records a recipient's number of shards, unless it is known, and distributes the messages that have waited for it. */
+    /**
+     * Records a recipient's number of shards, unless it is already known, and moves the waiting messages to the
+     * outboxes of their shards.
+     */
     void resolve(String recipient, int count) {
         shards.putIfAbsent(recipient, count);
         Outbox waiting = outboxes.remove(new Address(Address.Kind.UNRESOLVED, recipient));
@@ -99,7 +107,7 @@ final class Outboxes {
         }
     }
 
-    /** The resolved recipients, each with its number of shards. */
+    /** Returns the number of shards of each resolved recipient. */
     Map<String, Integer> recipients() {
         return shards;
     }

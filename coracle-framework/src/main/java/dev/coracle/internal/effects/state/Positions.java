@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * How far a group has got with its messages.
+ * The last messages that a group has sent and received, for finding gaps.
  *
- * @param identity 0 if its effects have not begun
+ * @param identity the group's identity; 0 if its effects have not begun
  * @param delivered the last acknowledged message to each group
- * @param received the last message from each sender, by its identity
+ * @param received the last message from each sender, by the sender's identity
  */
 public record Positions(long identity, Map<String, EffectId> delivered, Map<Long, EffectId> received) {
     public void write(ByteWriter out) {

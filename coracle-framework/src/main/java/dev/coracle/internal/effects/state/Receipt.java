@@ -6,9 +6,9 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 
 /**
- * A receiver's confirmation of all effects up to an id.
+ * A receiver's confirmation of all effects up to and including an ID.
  *
- * @param mark the {@linkplain Marks mark} of a receiving group; 0 for a publisher
+ * @param mark the {@linkplain Marks backup mark} of a receiving group; 0 for a publisher
  */
 public record Receipt(EffectId last, long mark) {
     public static final Receipt NONE = new Receipt(EffectId.NONE, 0);

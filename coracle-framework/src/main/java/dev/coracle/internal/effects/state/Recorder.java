@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * calls are {@linkplain #normalize normalized} first. The numbering and the normal form are part of the log format. Applier thread only.
  */
 final class Recorder<C> implements Effects<C> {
-    /** A kind of call, with its code in the digest and the index of the counter that numbers it. */
+    /**
+     * A kind of call on {@link Effects}, with its code in the digest and the index of the counter that numbers its
+     * calls.
+     */
     private enum Kind {
         EVENT('e', 0),
         MESSAGE('m', 1),
@@ -196,7 +199,8 @@ final class Recorder<C> implements Effects<C> {
 
     void close() {
         calls = null;
-        // A changed application might give effects to a command that had none, or was refused.
+        // Record even an empty digest, because a changed application might give effects to a command that had none or
+        // was refused.
         if (areActive()) {
             state.digests.add(0);
         }

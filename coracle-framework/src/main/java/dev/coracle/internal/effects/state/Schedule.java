@@ -14,9 +14,11 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Named items in the order of their times: the timers, or the keys. Not thread-safe. */
+/**
+ * A set of named items that is ordered by time. It holds a group's timers, or its idempotency keys. Not thread-safe.
+ */
 final class Schedule {
-    /** An item, and where it is in {@link #inOrderOfIds}. */
+    /** An item and its position in {@link #inOrderOfIds}. */
     private static final class Slot implements Comparable<Slot> {
         final Item item;
         int place;
@@ -36,12 +38,17 @@ final class Schedule {
     private final Map<String, Slot> byName = new HashMap<>();
     private final NavigableSet<Slot> byTime = new TreeSet<>();
 
-    /** Has null for removed items. A snapshot copies this list at the speed of memory, and need not walk through the others. */
+    /**
+     * The items in insertion order, with null for removed items. A snapshot copies this array list quickly, instead of
+     * traversing the map or the tree.
+     */
     private final ArrayList<@Nullable Slot> inOrderOfIds = new ArrayList<>();
 
     private long bytes;
 
-    /** The last time given to {@link #bytesDue}, and the bytes of the items up to it. Not replicated. */
+    /**
+     * The time of the last call of {@link #bytesDue}, up to which {@code countedBytes} sums the items. Not replicated.
+     */
     private long countedMillis = Long.MIN_VALUE;
 
     private long countedBytes;
@@ -60,7 +67,7 @@ final class Schedule {
         return slot == null ? null : slot.item;
     }
 
-    /** The time of the first item; {@link Long#MAX_VALUE} without one. */
+    /** Returns the time of the earliest item, or {@link Long#MAX_VALUE} if there is none. */
     long firstMillis() {
         return byTime.isEmpty() ? Long.MAX_VALUE : byTime.first().item.timeMillis();
     }
@@ -70,7 +77,9 @@ final class Schedule {
         return byTime.stream().map(slot -> slot.item);
     }
 
-    /** The first items, as long as they meet a condition. */
+    /**
+     * Returns up to {@code limit} of the earliest items, and stops at the first item that does not meet the condition.
+     */
     List<Item> first(int limit, Predicate<Item> condition) {
         List<Item> found = new ArrayList<>();
         for (Slot slot : byTime) {
@@ -82,7 +91,7 @@ final class Schedule {
         return found;
     }
 
-    /** Removes and returns the timer that an entry names, if that may fire. */
+    /** Removes and returns the timer that an entry names, or returns null if that timer may not fire. */
     @Nullable
     Item take(EffectEntry.FireTimer fire) {
         Slot slot = byName.get(fire.name());
@@ -97,7 +106,10 @@ final class Schedule {
         return slot.item;
     }
 
-    /** Visits only the items between this call's time and the previous one's. */
+    /**
+     * Returns the total size of the items that are due. Visits only the items between the given time and that of the
+     * previous call.
+     */
     long bytesDue(long nowMillis) {
         for (Slot slot :
                 byTime.subSet(after(Math.min(countedMillis, nowMillis)), after(Math.max(countedMillis, nowMillis)))) {
@@ -111,7 +123,7 @@ final class Schedule {
         return new Slot(new Item(EffectId.NONE, timeMillis, "", new byte[0]), Integer.MAX_VALUE);
     }
 
-    /** Adds an item that is newer than all others. It replaces one of the same name. */
+    /** Adds an item whose ID is greater than all others, and replaces any item of the same name. */
     void put(Item item) {
         remove(item.name());
         Slot slot = new Slot(item, inOrderOfIds.size());
@@ -122,7 +134,7 @@ final class Schedule {
         countedBytes += item.timeMillis() <= countedMillis ? item.bytes() : 0;
     }
 
-    /** Removes and returns the first item if its time has come. */
+    /** Removes and returns the earliest item if it is due, and otherwise returns null. */
     @Nullable
     Item takeDue(long nowMillis) {
         Item first = byTime.isEmpty() ? null : byTime.first().item;
@@ -146,7 +158,7 @@ final class Schedule {
         }
     }
 
-    /** Keeps the order of the places, and so that of {@link #byTime}. */
+    /** Compacts the list of slots. Their relative order is preserved, and so is the order of {@link #byTime}. */
     private void closeGaps() {
         inOrderOfIds.removeIf(Objects::isNull);
         inOrderOfIds.trimToSize();

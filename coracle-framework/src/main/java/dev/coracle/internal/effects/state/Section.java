@@ -3,7 +3,7 @@ package dev.coracle.internal.effects.state;
 import java.io.DataOutputStream;
 import java.io.IOException;
 
-/** A pinned part of the effects, which any thread may write to a snapshot. */
+/** A part of the effects that was captured for a snapshot, and that any thread may write. */
 interface Section {
     void write(DataOutputStream out) throws IOException;
 }

@@ -16,14 +16,17 @@ import java.io.InputStream;
 import java.util.HexFormat;
 import java.util.Optional;
 
-/** Finds the source of a group's events, and how far they reach, in a snapshot and the entries behind it. Needs no state machine. */
+/**
+ * Finds the source ID and the last possible event of a group from a snapshot and the entries after it, without a state
+ * machine.
+ */
 public final class SourceReader {
     private Origin origin = Origin.NONE;
     private EntryId last = new EntryId(0, 0);
 
-    /** The report for a log that ends with an entry. */
+    /** Returns the last possible event of a log that ends with the given entry. */
     public static LastEvent lastEvent(long source, String group, EntryId last, long commit) {
-        // Positions are unsigned.
+        // Positions are unsigned, so -1 is the highest position.
         return new LastEvent(
                 HexFormat.of().toHexDigits(source),
                 group,
@@ -31,7 +34,10 @@ public final class SourceReader {
                 Math.min(commit, last.index()));
     }
 
-    /** Reads the beginning of what follows a snapshot's head, and returns a stream that still has all of it. */
+    /**
+     * Reads the group's origin from the data after a snapshot's header, and returns a stream that still contains all of
+     * that data.
+     */
     public InputStream readSnapshot(EntryId snapshot, SnapshotHead head, InputStream rest) throws IOException {
         last = snapshot;
         if (!head.effects()) {
@@ -44,14 +50,15 @@ public final class SourceReader {
         effects.skipNBytes(1);
         origin = Origin.read(effects);
         buffered.reset();
-        // Otherwise the buffer would grow to the whole snapshot.
+        // Clear the mark, or the buffer would grow to hold the whole snapshot.
         buffered.mark(0);
         return buffered;
     }
 
     public void readEntry(Entry entry) {
         byte[] data = entry.data();
-        // The entries that a restore or a recovery adds have no time, and their term is above those of the lost events.
+        // Skip entries without a timestamp. A restore or a recovery adds such entries, and their term is higher than
+        // that of the lost events.
         if (entry.type() != EntryType.NORMAL || data == null || data.length == 0 || entry.context() == null) {
             return;
         }
@@ -65,11 +72,12 @@ public final class SourceReader {
                         0);
             }
         } catch (MalformedException e) {
-            // It is of a later level, or damaged. The backup's required version or its checksum tells that.
+            // Ignore an entry that is damaged or of a later level. The backup's checksum or required version reports
+            // that.
         }
     }
 
-    /** Empty if the group's commands have no effects. */
+    /** Returns the last possible event, or empty if the group's commands have no effects. */
     public Optional<LastEvent> lastEvent(long commit) {
         return origin.active()
                 ? Optional.of(lastEvent(origin.identity(), origin.group(), last, commit))

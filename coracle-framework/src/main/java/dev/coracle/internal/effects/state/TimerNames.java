@@ -3,15 +3,18 @@ package dev.coracle.internal.effects.state;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** The names under which timers are kept. The first character tells what follows. */
+/** Encodes the names under which timers are stored. The first character says how the rest is encoded. */
 public final class TimerNames {
-    /** The application's name in UTF-8, which may be empty. */
+    /** The prefix for an application's timer name in UTF-8. The name may be empty. */
     private static final String OF_COMMAND = "c";
 
-    /** The same in UTF-16, for a name with half a surrogate pair, which UTF-8 would confuse with others. */
+    /**
+     * The prefix for an application's timer name in UTF-16. It is used for names with an unpaired surrogate, which
+     * UTF-8 would map to the same bytes as other names.
+     */
     private static final String OF_MALFORMED_NAME = "m";
 
-    /** The id of a timer that returns a message which cannot be sent. */
+    /** The prefix for a timer that returns an undeliverable message. The timer's effect ID follows. */
     static final String OF_RETURN = "r";
 
     private TimerNames() {}
@@ -26,7 +29,7 @@ public final class TimerNames {
         return OF_MALFORMED_NAME + Item.nameOf(chars.array());
     }
 
-    /** The application's name, for operators. A long one is shortened. */
+    /** Returns the application's name for a stored timer name, for display to operators. A long name is truncated. */
     public static String shown(String kept) {
         if (kept.isEmpty() || kept.startsWith(OF_RETURN)) {
             return "(the return of a message)";
