@@ -5,10 +5,9 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Objects;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -44,8 +43,11 @@ final class ListenerBeans implements SmartInitializingSingleton, DisposableBean 
 
     private volatile boolean deferred;
 
-    /** The events that {@code @EventListener} methods have missed, or null once all beans exist. Guarded by this object. */
-    private @Nullable Set<ApplicationEvent> missed = new LinkedHashSet<>();
+    /**
+     * The Spring events that were published too early, each with the event listeners that have received it. Null once all beans
+     * exist. Guarded by this object.
+     */
+    private @Nullable Map<ApplicationEvent, List<Object>> missed = new LinkedHashMap<>();
 
     ListenerBeans(ObjectProvider<RaftListener> beans, AbstractApplicationContext context, Duration patience) {
         this.beans = beans;
@@ -79,7 +81,8 @@ final class ListenerBeans implements SmartInitializingSingleton, DisposableBean 
         }
         for (RaftListener listener : awaitListeners()) {
             try {
-                EarlyEvents.capture(this::remember, () -> method.invoke(listener, arguments));
+                List<Object> reached = eventListeners();
+                EarlyEvents.capture(event -> remember(event, reached), () -> method.invoke(listener, arguments));
             } catch (InvocationTargetException e) {
                 LoggerFactory.getLogger(ListenerBeans.class)
                         .error("a listener threw; the member continues", e.getCause());
@@ -101,19 +104,29 @@ final class ListenerBeans implements SmartInitializingSingleton, DisposableBean 
         }
     }
 
-    private synchronized void remember(ApplicationEvent event) {
+    private List<Object> eventListeners() {
+        try {
+            return List.copyOf(context.getApplicationListeners());
+        } catch (RuntimeException concurrentRegistration) {
+            // Spring's collection is not thread-safe. A duplicate event is better than a lost one.
+            return List.of();
+        }
+    }
+
+    private synchronized void remember(ApplicationEvent event, List<Object> reached) {
         if (missed != null) {
-            missed.add(event);
+            missed.put(event, reached);
         }
     }
 
     /** Holds the lock during the replay, so that a listener's newer events wait behind the missed ones. */
     @Override
     public synchronized void afterSingletonsInstantiated() {
-        for (ApplicationEvent event : Objects.requireNonNullElse(missed, Set.<ApplicationEvent>of())) {
-            context.getApplicationListeners().stream()
+        if (missed != null) {
+            missed.forEach((event, reached) -> eventListeners().stream()
+                    .filter(listener -> !reached.contains(listener))
                     .sorted(AnnotationAwareOrderComparator.INSTANCE)
-                    .forEach(listener -> replay(event, listener));
+                    .forEach(listener -> replay(event, listener)));
         }
         missed = null;
         created.complete(deferred ? beans.orderedStream().toList() : early);

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationEventPublisher;
@@ -171,9 +172,16 @@ class PublisherBeanTest {
     }
 
     @Test
-    void aListenerIsCalledDuringASlowStartAndItsSpringEventIsNotLost() {
+    void aListenerIsCalledDuringASlowStartAndEachOfItsSpringEventsArrivesOnce() {
         try (var context = new AnnotationConfigApplicationContext()) {
             context.register(PublisherGate.class, Inbox.class);
+            // Runs when the @EventListener methods are registered, but before the replay.
+            context.registerBean(
+                    SmartInitializingSingleton.class,
+                    () -> () -> context.getBean(ListenerBeans.class)
+                            .forMember()
+                            .get(0)
+                            .onLeadershipGained(2));
             context.registerBean(RaftListener.class, () -> new Shop().listener(context));
             context.registerBean(
                     ListenerBeans.class,
@@ -184,7 +192,7 @@ class PublisherBeanTest {
             });
             context.refresh();
 
-            assertThat(context.getBean(Inbox.class).heard).containsExactly("leads");
+            assertThat(context.getBean(Inbox.class).heard).containsExactly("leads", "leads");
         }
     }
 
