@@ -157,7 +157,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Timers or messages of entities in {{ $labels.job }} keep failing. Run `coracle entities parked {{ $labels.type }}`."
+          summary: "Timers or messages of entities in {{ $labels.job }} keep failing or are paused. Run `coracle entities parked {{ $labels.type }}`."
       - alert: CoracleEffectsNearlyFull
         expr: max by (job) (coracle_effects_fill_ratio) > 0.8
         for: 1m

@@ -3,8 +3,8 @@ package dev.coracle.entities;
 import java.time.Instant;
 
 /**
- * A timer or message that has failed and is parked until its next retry. Parked work is retried with increasing
- * backoff, so deploying a fix is enough to resolve it.
+ * A timer or message that has failed, or whose command class is paused. Failed work is retried with increasing
+ * backoff, so deploying a fix is enough to resolve it. Paused work waits for {@link EntityAdmin#resume}.
  *
  * <p>The strings come from the application and may contain any characters. Later versions may add record components, so
  * use the accessors rather than the constructor or record patterns.
@@ -15,11 +15,10 @@ import java.time.Instant;
  * @param source the timer's name, or the other entity of the message as {@code TYPE/KEY}
  * @param command the command in printable form
  * @param reason the reason for the most recent failure
- * @param attempts the number of failed attempts; 0 if the work is parked only because another command of the same class
- *     is suspected of crashing a leader
+ * @param attempts the number of failed attempts; 0 if the work is parked only because its class is paused
  * @param endedLeaders the number of consecutive attempts during which the leader hung, crashed or was replaced
- * @param since the time of the first failure
- * @param nextAttempt the time of the next retry
+ * @param since the time at which the work was parked
+ * @param nextAttempt the time of the next retry, or {@link #WHEN_RESUMED}
  * @param waiting the number of later messages that are blocked behind this one
  */
 public record ParkedWork(
@@ -34,17 +33,16 @@ public record ParkedWork(
         Instant since,
         Instant nextAttempt,
         long waiting) {
-    /** The kind of work that has failed and is waiting for a retry. */
+    /** The {@link #nextAttempt} of work whose command class is paused. */
+    public static final Instant WHEN_RESUMED = Instant.parse("9999-12-31T23:59:59Z");
+
+    /** The kind of parked work. */
     public enum Kind {
-        /** A failed timer. It does not block any other work. */
+        /** A timer. It does not block any other work. */
         TIMER,
-        /**
-         * A failed message. It blocks later messages to the same entity. Once 1,000 messages are blocked, further
-         * messages that have a compensating command are returned to their senders. The others accumulate in the shard
-         * until backpressure holds back their senders.
-         */
+        /** A message. It blocks later messages to the same entity, which wait on disk. */
         MESSAGE,
-        /** A failed compensating command (refund) of a message. It does not block any other work. */
+        /** A compensating command (refund) of a message. It does not block any other work. */
         REFUND
     }
 }

@@ -27,7 +27,7 @@ public final class Refusal extends RuntimeException {
 
     /**
      * The code that a compensating command receives if its message could not be delivered: the recipient's shards no
-     * longer exist, too many messages are queued for the recipient, or an operator discarded the message.
+     * longer exist, or an operator discarded the message.
      */
     public static final String UNDELIVERED = "undelivered";
 

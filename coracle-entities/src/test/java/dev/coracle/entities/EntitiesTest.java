@@ -155,21 +155,21 @@ class EntitiesTest {
     }
 
     @Test
-    void aParkedMessageHoldsOnlyItsEntitysMessagesUpToALimit() {
+    void aParkedMessageHoldsOnlyItsEntitysMessages() {
         Run bad = broken();
         run(account -> {
             account.send(TYPE, "bob", bad);
             LongStream.rangeClosed(1, 1001).forEach(i -> account.send(TYPE, "bob", new Book(i), new Book(i)));
-            account.send(TYPE, "bob", new Book(1001));
+            account.send(TYPE, "bob", new Book(1002));
             account.send(TYPE, "ann", new Book(7));
         });
-        assertThat(bookings("ann")).containsExactly(7L, 1001L);
+        assertThat(bookings("ann")).containsExactly(7L);
         assertThat(bookings("bob")).isEmpty();
-        assertThat(parked()).extracting(ParkedWork::waiting).containsExactly(1001L);
+        assertThat(parked()).extracting(ParkedWork::waiting).containsExactly(1002L);
         bad.deploy(new Book(0)::run);
         bank.advance(Duration.ofSeconds(1));
         assertThat(bookings("bob"))
-                .isEqualTo(LongStream.rangeClosed(0, 1001).boxed().toList());
+                .isEqualTo(LongStream.rangeClosed(0, 1002).boxed().toList());
         assertThat(parked()).isEmpty();
     }
 

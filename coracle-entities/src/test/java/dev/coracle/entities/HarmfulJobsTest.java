@@ -11,6 +11,7 @@ import dev.coracle.entities.Account.Book;
 import dev.coracle.entities.Account.Open;
 import dev.coracle.entities.Account.Pay;
 import dev.coracle.entities.Account.Run;
+import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
@@ -20,18 +21,23 @@ import dev.coracle.entities.internal.leader.Neighbours;
 import dev.coracle.entities.internal.local.LocalTurn;
 import dev.coracle.entities.internal.schema.Schema;
 import dev.coracle.entities.internal.shard.MapShard;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Queue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Drives the shards of one host second by second. A rule that ends the process discards its batch, and gives all shards a new term. */
+/** Drives the shards of one host second by second. A simulated crash discards the batch and starts a new term. */
 class HarmfulJobsTest {
     private static final Instant START = Instant.ofEpochSecond(1_000_000);
 
@@ -43,7 +49,7 @@ class HarmfulJobsTest {
     private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
     private final Queue<LocalTurn.LocalCall> calls = new ArrayDeque<>();
 
-    /** The seconds in which the process has ended. */
+    /** The seconds in which the process has crashed. */
     private final List<Integer> ends = new ArrayList<>();
 
     private final List<Long> booked = new ArrayList<>();
@@ -51,7 +57,10 @@ class HarmfulJobsTest {
     private final Run fatal = rule(account -> hasEnded = true);
     private final Run harmless = rule(new Book(1)::run);
     private double responding = 1;
+    private int level = 9;
+    private long roomBytes = Long.MAX_VALUE;
     private int second;
+    private final List<Batch> applied = new ArrayList<>();
 
     private boolean step(MapShard shard) {
         Batch batch = (Batch) shard.decide(new LocalTurn(calls, START.plusSeconds(second), 0) {
@@ -66,8 +75,13 @@ class HarmfulJobsTest {
                     }
 
                     @Override
-                    public boolean isTimeForRisks() {
-                        return second % 6 == 0;
+                    public int requiredLevel() {
+                        return level;
+                    }
+
+                    @Override
+                    public long roomBytes() {
+                        return roomBytes;
                     }
                 })
                 .orElse(null);
@@ -75,6 +89,7 @@ class HarmfulJobsTest {
             return false;
         }
         shard.apply(batch, log);
+        applied.add(batch);
         batch.events().forEach(emit -> booked.add(BOOKED.codec().decode(emit.event())));
         batch.messages().forEach(message -> shard.apply(Input.CODEC.decode(message.letter()), log));
         return true;
@@ -85,7 +100,7 @@ class HarmfulJobsTest {
             // After a restart, any shard may be the first to have a leader.
             for (int i = 0; i < shards.size() && !hasEnded; i++) {
                 for (int batches = 0; step(shards.get((second + i) % shards.size())); batches++) {
-                    assertThat(batches).isLessThan(100);
+                    assertThat(batches).isLessThan(2000);
                 }
             }
             if (hasEnded) {
@@ -95,9 +110,36 @@ class HarmfulJobsTest {
         }
     }
 
-    private void send(MapShard shard, Input request) {
-        calls.add(new LocalTurn.LocalCall(request, DecidingStateMachine.Mode.ADMINISTRATION));
+    private Answer send(MapShard shard, Input request) {
+        var call = new LocalTurn.LocalCall(request, DecidingStateMachine.Mode.ADMINISTRATION);
+        calls.add(call);
         step(shard);
+        return call.outcome().orElseThrow();
+    }
+
+    private void sendToAll(Input request) {
+        shards.forEach(shard -> send(shard, request).orThrow());
+    }
+
+    private void receive(MapShard shard, String key, Command<Account, ?> job) {
+        byte[] command = Schema.of(TYPE).requests().encode(job);
+        shard.apply(new Letter(key, command, "bob", "accounts", "", command, null), log);
+    }
+
+    private long parked() {
+        return shards.stream().mapToLong(shard -> shard.storedWork().parked()).sum();
+    }
+
+    private List<String> warnings() {
+        return shards.stream().flatMap(shard -> shard.warnings().stream()).toList();
+    }
+
+    /** Crashes the process while the first shard has a mark in its log. */
+    private void crashUnderMark() {
+        ends.add(second);
+        step(first);
+        assertThat(first.state().head().progress().mark()).isNotNull();
+        ends.add(second);
     }
 
     private void schedule(MapShard shard, String key, int due, Command<Account, ?> job) {
@@ -109,39 +151,62 @@ class HarmfulJobsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void aClassEndsFewLeadersHoweverManyJobsAndShardsItHas(boolean areTimers) {
+    @CsvSource({"true, 9", "false, 9", "true, 8", "false, 8"})
+    void aClassThatAlwaysCrashesIsPausedInAllShardsUntilItIsResumed(boolean areTimers, int requiredLevel) {
+        level = requiredLevel;
+        List<Command<Account, ?>> jobs = List.of(fatal, harmless, new Book(2));
         for (int i = 0; i < 120; i++) {
-            Command<Account, ?> job =
-                    List.<Command<Account, ?>>of(fatal, harmless, new Book(2)).get(i % 3);
-            MapShard shard = shards.get(i % 8);
-            schedule(shard, "k" + i, 1 + i / 4, areTimers ? job : new Open(0));
+            schedule(shards.get(i % 8), "k" + i, 1 + i / 4, areTimers ? jobs.get(i % 3) : new Open(0));
         }
         for (int i = 0; i < 120 && !areTimers; i++) {
-            byte[] job = Schema.of(TYPE)
-                    .requests()
-                    .encode(List.of(fatal, harmless, new Book(2)).get(i % 3));
-            shards.get(i % 8).apply(new Letter("k" + i, job, "bob", "accounts", "", null, null), log);
+            receive(shards.get(i % 8), "k" + i, jobs.get(i % 3));
         }
-        runUntil(50);
-        assertThat(ends).hasSize(3);
+        runUntil(100);
+        int crashes = ends.size();
+        assertThat(crashes).isBetween(3, 6);
         assertThat(Collections.frequency(booked, 2L)).isEqualTo(40);
-        runUntil(1800);
-        assertThat(ends).hasSizeBetween(5, 9);
-        for (int i = 4; i < ends.size(); i++) {
-            assertThat(ends.get(i) - ends.get(i - 1)).isGreaterThanOrEqualTo(300);
-        }
-        assertThat(ends.subList(2, ends.size())).allMatch(end -> end % 6 == 0);
+        runUntil(1000);
+        assertThat(ends).hasSize(crashes);
+        assertThat(warnings()).singleElement().asString().contains("of Run are paused");
 
         fatal.deploy(new Book(3)::run);
-        runUntil(5500);
+        sendToAll(new Input.Resume("Run"));
+        runUntil(level == 9 ? 1005 : 1065);
         assertThat(booked).hasSize(120);
-        assertThat(shards)
-                .allMatch(shard -> shard.state().head().progress().suspicions().isEmpty());
+        assertThat(warnings()).isEmpty();
+        assertThat(parked()).isZero();
     }
 
     @Test
-    void aClassThatWasBlamedWithAHarmfulOneIsTriedApartFromIt() {
+    void oneCrashDelaysOnlyTheMarkedJobAndReturnsNoMessage() {
+        IntStream.range(0, 20).forEach(i -> schedule(first, "k" + i, 1, new Book(1)));
+        second = 1;
+        crashUnderMark();
+        IntStream.range(0, 1500).forEach(i -> receive(first, "k0", new Book(1)));
+        responding = 2.0 / 3;
+        for (int batches = 0; step(first); batches++) {
+            assertThat(batches).isLessThan(2000);
+            assertThat(parked()).isLessThanOrEqualTo(1);
+            assertThat(warnings()).isEmpty();
+        }
+        assertThat(booked).hasSize(1520);
+        assertThat(applied).allMatch(batch -> batch.messages().isEmpty());
+    }
+
+    @Test
+    void crashesDuringDifferentJobsPauseNothing() {
+        for (int i = 0; i < 5; i++) {
+            schedule(first, "k" + i, ++second + 1, new Book(1));
+            second++;
+            crashUnderMark();
+            runUntil(second + 1);
+            assertThat(booked).hasSize(i + 1);
+        }
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void aHarmlessJobThatWasBlamedForTheSameCrashIsRetriedSeparately() {
         MapShard other = shards.get(1);
         schedule(first, "ann", 1, fatal);
         schedule(other, "bob", 1, new Book(2));
@@ -162,28 +227,127 @@ class HarmfulJobsTest {
     }
 
     @Test
-    void innocentJobsRunAlthoughAHostStaysLost() {
+    void aSuccessfulRetryOfThePoisonMessageEndsOnlyAnAutomaticPause() {
         schedule(first, "ann", 1, fatal);
-        schedule(shards.get(1), "bob", 10, harmless);
-        responding = 2.0 / 3;
-        runUntil(60);
-        assertThat(ends).hasSize(2);
-        assertThat(booked).isEmpty();
-        fatal.deploy(new Book(3)::run);
+        schedule(shards.get(1), "bob", 50, harmless);
+        schedule(shards.get(1), "eve", 50, new Book(2));
+        sendToAll(new Input.Pause("Book"));
         runUntil(100);
-        assertThat(booked).containsExactlyInAnyOrder(1L, 3L);
+        assertThat(ends).hasSize(3);
+        fatal.deploy(new Book(3)::run);
+        send(first, new Input.Unpark(new WorkId("ann", 2), false));
+        runUntil(102);
+        assertThat(booked).containsExactly(3L, 1L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Book", EntityAdmin.ALL_CLASSES})
+    void pausedWorkWaitsWithoutWritesAndThenRunsInOrder(String paused) {
+        IntStream.range(0, 600).forEach(i -> schedule(first, "k" + i, 700 - i, new Book(700 - i)));
+        schedule(first, "ann", 800, harmless);
+        sendToAll(new Input.Pause(paused));
+        runUntil(801);
+        applied.clear();
+        runUntil(1000);
+        assertThat(applied).allMatch(batch -> batch.writes().isEmpty());
+        assertThat(booked).isEqualTo(paused.equals("Book") ? List.of(1L) : List.of());
+        assertThat(parked()).isEqualTo(601 - booked.size());
+
+        booked.clear();
+        sendToAll(new Input.Resume(paused));
+        runUntil(1001);
+        assertThat(booked.subList(0, 600)).isSorted();
+        assertThat(parked()).isZero();
     }
 
     @Test
-    void aRepetitionThatReturnsEndsTheSuspicion() {
+    void resumingOneClassFindsItsWorkBehindThatOfAnother() {
+        IntStream.range(0, 1200).forEach(i -> schedule(first, "k" + i, 1, new Book(2)));
+        schedule(first, "ann", 2, harmless);
+        sendToAll(new Input.Pause("Book"));
+        sendToAll(new Input.Pause("Run"));
+        runUntil(3);
+        sendToAll(new Input.Resume("Run"));
+        runUntil(4);
+        assertThat(booked).containsExactly(1L);
+    }
+
+    @Test
+    void aPauseNeedsACommandClassAndLevel9() {
+        assertThat(send(first, new Input.Pause("Bookings")).problem().text()).endsWith("[Book, Open, Pay, Run]");
+        level = 8;
+        assertThat(send(first, new Input.Pause("Book")).problem().text()).contains("require --level 9");
+        assertThat(warnings()).isEmpty();
+    }
+
+    @Test
+    void aSuspicionOfTheEarlierReleasePausesNothing() {
+        var end = Progress.Cursor.END;
+        var suspicions = List.of(new Progress.Suspicion("Book", 3, START.toEpochMilli()));
+        var stored = new Progress(0, 0, 0, 0, end, end, end, end, null, Progress.NONE.counts(), suspicions);
+        first.apply(new Batch(0, stored, List.of(), List.of(), List.of()), log);
+        schedule(first, "ann", 0, new Book(1));
+        runUntil(1);
+        assertThat(booked).containsExactly(1L);
+        assertThat(first.state().head().progress().suspicions()).isEmpty();
+    }
+
+    @Test
+    void aLongLineNeitherFillsTheInboxNorDelaysOtherEntities() {
+        schedule(first, "ann", 0, new Open(0));
+        schedule(first, "bob", 0, new Open(0));
+        Run bad = Account.broken();
+        receive(first, "ann", bad);
+        IntStream.range(0, 3000).forEach(i -> receive(first, "ann", new Book(1)));
+        runUntil(1);
+        assertThat(first.storedWork().waitingMessages()).isEqualTo(3000);
+        assertThat(first.receivedBytes()).isZero();
+
+        bad.deploy(account -> {});
+        step(first);
+        receive(first, "bob", new Book(2));
+        assertThat(first.receivedBytes()).isBetween(1L, 100L);
+        runUntil(2);
+        assertThat(booked).hasSize(3001);
+        assertThat(booked.indexOf(2L)).isLessThan(3);
+        assertThat(first.state().head().inboxBytes()).isZero();
+    }
+
+    @Test
+    void aFullShardRunsTheTimersThatHaveNoEffects() {
+        List<String> ran = new ArrayList<>();
+        Run silent = rule(account -> ran.add(account.key()));
+        IntStream.range(0, 600).forEach(i -> schedule(first, "k" + i, 1, new Book(1)));
+        schedule(first, "ann", 2, silent);
+        roomBytes = 0;
+        runUntil(4);
+        schedule(first, "past", 0, silent);
+        schedule(first, "later", 5, silent);
+        runUntil(6);
+        assertThat(ran).containsExactly("ann", "past", "later");
+        assertThat(booked).isEmpty();
+        assertThat(parked()).isZero();
+
+        roomBytes = Long.MAX_VALUE;
+        runUntil(7);
+        assertThat(booked).hasSize(600);
+    }
+
+    /** Released bytes must stay readable: add a file instead of changing this one. */
+    @Test
+    void theFormatsOfPausesAreThoseOfTheFixture() throws IOException {
+        List<String> lines = new ArrayList<>();
+        HexFormat hex = HexFormat.of();
         schedule(first, "ann", 1, fatal);
-        schedule(shards.get(1), "bob", 103, harmless);
-        runUntil(100);
-        assertThat(ends).hasSize(4);
-        fatal.deploy(new Book(3)::run);
-        send(first, new Input.Unpark(new WorkId("ann", 2), false));
-        runUntil(104);
-        assertThat(booked).containsExactly(3L, 1L);
+        runUntil(20);
+        for (Input request : List.of(new Input.Pause("Book"), new Input.ListPaused(), new Input.Resume("Run"))) {
+            lines.add("request " + hex.formatHex(Input.CODEC.encode(request)));
+            lines.add("answer " + hex.formatHex(Answer.CODEC.encode(send(first, request))));
+        }
+        applied.stream()
+                .filter(batch -> !batch.progress().suspicions().isEmpty())
+                .forEach(batch -> lines.add("batch " + hex.formatHex(Input.CODEC.encode(batch))));
+        assertThat(lines).isEqualTo(Files.readAllLines(Path.of("src/test/resources/pauses-9.txt")));
     }
 
     @Test
@@ -192,15 +356,14 @@ class HarmfulJobsTest {
         twice.deploy(account -> List.of("a", "b").forEach(key -> account.send(TYPE, key, twice)));
         // Begins near both limits, to save time.
         var end = Progress.Cursor.END;
-        var crowded =
-                new Progress(0, 0, 0, 0, end, end, end, end, null, new Progress.Counts(0, 0, 0, 99_000), List.of());
+        var crowded = new Progress(0, 0, 0, 99_000, end, end, end, end, null, Progress.NONE.counts(), List.of());
         first.apply(new Batch(0, crowded, List.of(), List.of(), List.of()), log);
         first.apply(
                 new Letter("a", Schema.of(TYPE).requests().encode(twice), "b", "accounts", "", null, null, 10), log);
         schedule(first, "bob", 3, new Pay("bob", 0));
         runUntil(10);
-        assertThat(first.storedWork().waitingMessages()).isBetween(100_000L, 101_024L);
-        assertThat(first.storedWork().parked()).isEqualTo(2);
+        assertThat(first.storedWork().waitingMessages()).isBetween(1000L, 10_000L);
+        assertThat(first.storedWork().parked()).isEqualTo(99_002);
         assertThat(booked).hasSize(2);
     }
 }

@@ -305,8 +305,9 @@ class ShardTest {
         call(new Open(1000));
         settle();
         Mutations mutations = new Mutations("requests", 1);
-        for (Input request :
-                Stream.concat(requests().stream(), batches.stream()).toList()) {
+        for (Input request : Stream.of(requests(), batches, List.of(new Input.Pause("Book"), new Input.Resume("Book")))
+                .<Input>flatMap(List::stream)
+                .toList()) {
             mutations.read(Input.CODEC.encode(request), 300, 16 << 20, bytes -> {
                 Input decoded;
                 try {

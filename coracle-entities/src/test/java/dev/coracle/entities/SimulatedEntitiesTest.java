@@ -251,6 +251,10 @@ class SimulatedEntitiesTest {
         hosts.run(Duration.ofSeconds(5));
         assertThat(hung).hasSize(3);
         assertThat(parked(0)).extracting(ParkedWork::endedLeaders).containsExactly(2);
+        assertThat(parked(0)).extracting(ParkedWork::nextAttempt).containsExactly(ParkedWork.WHEN_RESUMED);
+        assertThat(hosts.host(hosts.leader(SHARD)).status(SHARD).orElseThrow().warnings())
+                .anyMatch(text -> text.contains("of Run are paused"));
+        assertThat(total()).isEqualTo(3);
         bad.deploy(account -> account.send(TYPE, "ann", new Book(4)));
         EntityAdmin.of(hosts.host(0), "accounts").repeat(parked(0).get(0).id()).join();
         hosts.run(Duration.ofSeconds(1));
@@ -362,7 +366,7 @@ class SimulatedEntitiesTest {
     }
 
     @Test
-    void messagesWithoutARefundBehindAParkedOneHoldTheirSendersBack() {
+    void messagesBehindAParkedOneHoldNoSenderBack() {
         type = type.maxEffectBytes(2000);
         start(9, 1);
         EntityRef<Account> ann = on(0).of("ann");
@@ -370,16 +374,15 @@ class SimulatedEntitiesTest {
         Run add = rule(account -> account.set(new Account(account.state().cents() + 1)));
         Run hundred = rule(account -> IntStream.range(0, 100).forEach(i -> account.send(TYPE, "ann", add)));
         ann.call(rule(account -> account.send(TYPE, "ann", bad))).join();
-        for (int calls = 0; calls < 11; calls++) {
+        for (int calls = 0; calls < 15; calls++) {
             ann.call(hundred).join();
             hosts.run(Duration.ofMillis(200));
         }
-        assertThat(outcome(ann.call(hundred))).startsWith("OVERLOADED RETRY the group is full: its received messages");
         assertThat(ann.call(new Book(1)).join()).isOne();
 
         bad.deploy(account -> {});
         hosts.run(Duration.ofSeconds(5));
-        assertThat(total()).isEqualTo(1101);
+        assertThat(total()).isEqualTo(1501);
         assertThat(hosts.host(0)
                         .replica(SHARD)
                         .orElseThrow()

@@ -1,6 +1,7 @@
 package dev.coracle.effects;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -93,6 +94,14 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         /** Returns the minimum application version that the cluster requires. */
         int requiredApplicationVersion();
 
+        /**
+         * Returns the level (format version) that the cluster requires, or 0 if it is unknown. The state machine must
+         * not write the formats of a higher level.
+         */
+        default int requiredLevel() {
+            return 0;
+        }
+
         /** Returns true if this batch has used up its time budget, so that {@code decide} should return. */
         boolean isOver();
 
@@ -125,8 +134,13 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
          * Returns true if this member may now run a command that is suspected of crashing the process. Hosts take turns
          * every few seconds, so that groups on the same hosts put only one host at risk at a time. If the result is
          * true, {@link #respondingPart} has just been measured.
+         *
+         * @deprecated Entities no longer schedule retries this way. Use {@link #respondingPart} alone.
          */
-        boolean isTimeForRisks();
+        @Deprecated
+        default boolean isTimeForRisks() {
+            return true;
+        }
 
         /**
          * Requests that {@code decide} be called again at the given time, unless it is called earlier for another
@@ -143,7 +157,7 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      * @param firstTimerMillis a lower bound for the due time of all timers that are not parked, in milliseconds since
      *     the epoch. A batch that runs after this time advances the bound
      * @param keys the number of stored idempotency keys
-     * @param parked the number of failed timers and messages, reported as {@link EffectsStatus#parked}
+     * @param parked the number of failed or paused timers and messages, reported as {@link EffectsStatus#parked}
      * @param waitingMessages the number of received messages that have not run yet, reported as
      *     {@link EffectsStatus#waitingMessages}
      */
@@ -173,4 +187,12 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      * thread. For Coracle's own modules; applications do not need this method.
      */
     StoredWork storedWork();
+
+    /**
+     * Returns warnings to include in the status of the group's leader. May be called from any thread. For Coracle's own
+     * modules; applications do not need this method.
+     */
+    default List<String> warnings() {
+        return List.of();
+    }
 }

@@ -23,7 +23,7 @@ import java.util.List;
  *     This requires format level 8
  * @param refusedTimers the number of timer commands that were refused since this member started
  * @param gaps the gaps that the leader has found in this group's messages; empty on followers
- * @param parked the number of entity timers and messages that have failed and are waiting for a retry
+ * @param parked the number of entity timers and messages that have failed or are paused
  * @param waitingMessages the number of received entity messages that have not run yet, including those blocked behind a
  *     parked message
  */

@@ -87,7 +87,7 @@ final class EffectMeters {
                 () -> sum(EffectsStatus::waitingMessages));
         gauge(
                 "coracle.effects.parked",
-                "Timers and messages of entities that have failed, and wait to be repeated.",
+                "Timers and messages of entities that have failed or are paused.",
                 tags,
                 () -> sum(EffectsStatus::parked));
         gauge("coracle.effects.timers", "Pending timers.", tags, () -> sum(EffectsStatus::timers));

@@ -9,6 +9,7 @@ import dev.coracle.server.internal.base.Terminal;
 import dev.coracle.server.internal.entities.EntityPrinter;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,7 @@ import picocli.CommandLine.Spec;
 /** The command {@code entities}: {@link EntityAdmin} for operators. It needs none of the application's classes. */
 @Command(
         name = "entities",
-        header = "Shows an entity, and lists, repeats or discards parked work.",
+        header = "Shows an entity, manages parked work, and pauses command classes.",
         description = {
             "",
             "  coracle entities show accounts alice --at HOST:PORT",
@@ -39,7 +40,10 @@ import picocli.CommandLine.Spec;
             EntitiesCommand.Show.class,
             EntitiesCommand.Parked.class,
             EntitiesCommand.Repeat.class,
-            EntitiesCommand.Discard.class
+            EntitiesCommand.Discard.class,
+            EntitiesCommand.Pause.class,
+            EntitiesCommand.Resume.class,
+            EntitiesCommand.Paused.class
         })
 public final class EntitiesCommand {
     @Option(
@@ -130,7 +134,7 @@ public final class EntitiesCommand {
 
     @Command(
             name = "parked",
-            description = "Lists the timers and messages that have failed, with their ids and reasons.",
+            description = "Lists the timers and messages that have failed or are paused, with their ids and reasons.",
             preprocessor = OptionsFromEnvironment.class)
     static final class Parked extends Report {
         @Option(names = "--after", paramLabel = "ID", description = "Continues a list after this id.")
@@ -161,7 +165,7 @@ public final class EntitiesCommand {
 
     @Command(
             name = "repeat",
-            description = "Tries parked work again now, even if it has hung or ended leaders.",
+            description = "Retries parked work now, even if its class is paused.",
             preprocessor = OptionsFromEnvironment.class)
     static final class Repeat extends Change {
         @Override
@@ -178,6 +182,57 @@ public final class EntitiesCommand {
         @Override
         int run(EntityAdmin admin, PrintWriter out) {
             return report(admin.discard(id).join(), out, "It is discarded.");
+        }
+    }
+
+    @Command(
+            name = "paused",
+            description = "Lists the command classes whose timers and messages are paused.",
+            preprocessor = OptionsFromEnvironment.class)
+    static class Paused extends Operation {
+        @Override
+        int run(EntityAdmin admin, PrintWriter out) {
+            List<String> names = admin.paused().join();
+            names.forEach(name -> out.println("paused: "
+                    + (name.equals(EntityAdmin.ALL_CLASSES) ? "all classes" : Terminal.visible(name.codePoints()))));
+            if (names.isEmpty()) {
+                out.println("Nothing is paused.");
+            }
+            return ExitCode.OK;
+        }
+    }
+
+    abstract static class PauseChange extends Paused {
+        @Parameters(
+                index = "1",
+                arity = "0..1",
+                paramLabel = "CLASS",
+                description = "The simple name of a command class (default: all classes).")
+        String commandClass = EntityAdmin.ALL_CLASSES;
+    }
+
+    @Command(
+            name = "pause",
+            description = "Pauses the timers and messages of a command class. Calls are not affected.",
+            preprocessor = OptionsFromEnvironment.class)
+    static final class Pause extends PauseChange {
+        @Override
+        int run(EntityAdmin admin, PrintWriter out) {
+            admin.pause(commandClass).join();
+            return super.run(admin, out);
+        }
+    }
+
+    @Command(
+            name = "resume",
+            description = "Resumes a command class that an operator paused, or that crashed leaders.",
+            preprocessor = OptionsFromEnvironment.class)
+    static final class Resume extends PauseChange {
+        @Override
+        int run(EntityAdmin admin, PrintWriter out) {
+            boolean wasPaused = admin.resume(commandClass).join();
+            int status = super.run(admin, out);
+            return wasPaused ? status : fail("nothing was changed, because there is no such pause");
         }
     }
 }

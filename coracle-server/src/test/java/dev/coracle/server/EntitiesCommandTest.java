@@ -164,6 +164,16 @@ class EntitiesCommandTest {
         assertThat(run(0, "parked notes")).startsWith("No parked work");
         run(0, "effects --group notes");
 
+        assertThat(run(1, "pause notes Finnish")).contains("use one of [", "Finish");
+        assertThat(run(0, "pause notes Finish")).contains("paused: Finish");
+        assertThat(run(0, "pause notes")).contains("paused: all classes", "paused: Finish");
+        assertThat(host.status("notes/0").orElseThrow().warnings())
+                .anyMatch(text -> text.contains("of Finish were paused by an operator"));
+        run(0, "resume notes Finish");
+        assertThat(run(1, "resume notes Finish")).contains("nothing was changed");
+        assertThat(run(0, "paused notes")).isEqualToIgnoringNewLines("paused: all classes");
+        assertThat(run(0, "resume notes")).startsWith("Nothing is paused");
+
         assertThat(run(2, "repeat notes 7")).contains("must be NUMBER@KEY");
         assertThat(run(2, "parked notes --limit 0")).startsWith("--limit: 0");
         assertThat(run(2, "show notes " + "x".repeat(257))).contains("257 bytes");

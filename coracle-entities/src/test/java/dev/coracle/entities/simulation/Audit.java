@@ -3,9 +3,11 @@ package dev.coracle.entities.simulation;
 import dev.coracle.World;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Event;
+import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.testkit.internal.operations.Change;
 import java.time.Duration;
@@ -47,6 +49,10 @@ final class Audit {
     /** The pasts that each shard has had, in the order of time. */
     private final Map<String, List<Past>> timelines = new HashMap<>();
 
+    /** The printed commands that an operator has retried, or their entities if the leader could not decode them. */
+    private final Set<String> retried = new HashSet<>();
+
+    private boolean hasPausedAutomatically;
     private long lastId;
 
     /** @param seen gets the names of the cases that have occurred */
@@ -149,6 +155,30 @@ final class Audit {
         }
         advance(life, after, index, after.length - before.length);
         return after;
+    }
+
+    synchronized void onRetry(ParkedWork work) {
+        retried.add(work.command().startsWith("0x") ? work.key() : work.command());
+    }
+
+    /** All timers and messages have the same class, so any pause covers them. */
+    synchronized void onAppliedWhilePaused(Batch batch, List<Progress.Suspicion> pauses) {
+        hasPausedAutomatically |= pauses.stream().anyMatch(Progress.Suspicion::isAutomaticPause);
+        batch.writes().stream()
+                .filter(write -> write.value() != null)
+                .flatMap(write -> runOf(write.key()))
+                .forEach(run -> require(
+                        run.step.kind() == Step.Kind.CALL
+                                || retried.contains(run.step.toString())
+                                || retried.contains(run.key),
+                        Promise.PAUSES,
+                        "%s counts despite %s",
+                        run,
+                        pauses));
+    }
+
+    synchronized boolean hasPausedAutomatically() {
+        return hasPausedAutomatically;
     }
 
     private Past onBatch(Life life, Past before, Batch batch, long index) {

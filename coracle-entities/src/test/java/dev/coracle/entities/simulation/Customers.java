@@ -71,8 +71,11 @@ final class Customers {
                                 Account.shardsOf(type),
                                 random.nextBoolean() ? "" : account.key(),
                                 random.nextInt(1, 7));
-                    case 4 -> inspect(admin, account.key());
-                    case 5 -> tend(admin, random.nextInt(1, 4), random.nextInt(4) == 0);
+                    case 4 ->
+                        random.nextInt(3) == 0
+                                ? pause(admin, random.nextBoolean() ? "Step" : EntityAdmin.ALL_CLASSES, account)
+                                : inspect(admin, account.key());
+                    case 5 -> tend(admin, random.nextInt(1, 4), random.nextInt(4) == 0, true);
                     case 6, 7 -> earlier.isEmpty() ? find(account) : repeat(accounts, earlier, random);
                     default ->
                         call(
@@ -276,11 +279,23 @@ final class Customers {
         });
     }
 
-    /** Repeats or discards parked work. */
-    CompletableFuture<?> tend(EntityAdmin admin, int limit, boolean discardsAny) {
+    /** Pauses a class, makes a call that may create timers and messages, and resumes the class. */
+    private CompletableFuture<?> pause(EntityAdmin admin, String commandClass, EntityRef<Account> account) {
+        return admin.pause(commandClass)
+                .thenCompose(none -> call(account, new Step(audit.nextId(), Step.Kind.CALL, 2, 0, 0, "")))
+                .thenCompose(result -> admin.paused())
+                .thenAccept(names -> names.forEach(name -> audit.saw("pause " + name)))
+                .exceptionally(failure -> null)
+                .thenCompose(none -> admin.resume(commandClass));
+    }
+
+    /** Retries or discards parked work. Without {@code includesPaused}, it leaves work that has never failed. */
+    CompletableFuture<?> tend(EntityAdmin admin, int limit, boolean discardsAny, boolean includesPaused) {
         return admin.parked("", limit)
                 .thenCompose(page -> CompletableFuture.allOf(page.values().stream()
+                        .filter(work -> includesPaused || work.attempts() > 0)
                         .map(work -> {
+                            audit.onRetry(work);
                             Optional<Step> unwanted = audit.stepOf(work.command())
                                     .filter(step -> step.isHopeless() || (discardsAny && step.bug() == 0));
                             unwanted.ifPresent(audit::onRefusedOrDiscarded);

@@ -199,11 +199,14 @@ public final class EntityBank implements Business {
     /** Makes no call unless work is parked, since that would wake a leader that has missed its turn. */
     @Override
     public CompletableFuture<List<String>> settle(HostClient hosts, String group, EffectsStatus status) {
-        return status.parked() == 0
-                ? CompletableFuture.completedFuture(audit.pending(group))
-                : customers
-                        .tend(EntityAdmin.ofCopy(hosts, Account.typeOf(group).name(), group), 100, false)
-                        .thenApply(done -> List.of(group + " has parked work"));
+        if (status.parked() == 0) {
+            return CompletableFuture.completedFuture(audit.pending(group));
+        }
+        // Resuming must be enough for paused work, unless an automatic pause in another shard is holding it.
+        EntityAdmin admin = EntityAdmin.ofCopy(hosts, Account.typeOf(group).name(), group);
+        return admin.resume(EntityAdmin.ALL_CLASSES)
+                .thenCompose(wasPaused -> customers.tend(admin, 100, false, audit.hasPausedAutomatically()))
+                .thenApply(done -> List.of(group + " has parked work"));
     }
 
     @Override

@@ -102,6 +102,12 @@ class EntityBugsTest {
                     "isMessage ||",
                     ""),
             bug(
+                    "a pause of one class is ignored",
+                    Promise.PAUSES,
+                    "leader/PausedClasses",
+                    "names.contains(job.commandClass())",
+                    "false"),
+            bug(
                     "a deletion does not count the work that it drops",
                     Promise.DELETIONS,
                     "shard/ShardMachine",

@@ -91,6 +91,8 @@ class EntitySimulationTest {
                 "repeat MESSAGE",
                 "repeat REFUND",
                 "discard MESSAGE",
+                "pause Step",
+                "pause *",
                 "REFUSED NOT_DONE",
                 "REFUSED RETRY",
                 "APPLICATION NOT_DONE",

@@ -18,6 +18,8 @@ enum Promise {
     MESSAGES,
     /** A full shard runs its messages while it may send, so no ring of shards waits for itself. */
     PROGRESS,
+    /** No timer or message of a paused class counts unless an operator retries it, and a resume lets them run. */
+    PAUSES,
     /** A deletion says what it drops. Messages to the deleted shards come back once, and none reaches their successors too. */
     DELETIONS,
     /** Beside its rows, a replica keeps nothing for an entity, a timer or a request key. */

@@ -9,6 +9,7 @@ import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Head;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.Stored;
 import dev.coracle.entities.internal.format.Texts;
@@ -52,6 +53,9 @@ final class Witness implements InvocationHandler {
     private Batch lastBatch;
     private boolean isDamaged;
 
+    /** The pauses that the shard had before its latest entry. */
+    private List<Progress.Suspicion> pauses = List.of();
+
     Witness(ShardMachine shard, Audit audit, Function<Life, Rules> deployed) {
         this.shard = shard;
         this.audit = audit;
@@ -89,6 +93,9 @@ final class Witness implements InvocationHandler {
             // No rule can stop a replica, so this stands for a bug of the library.
             throw new BugException();
         }
+        if (name.equals("apply")) {
+            pauses = shard.state().head().progress().suspicions();
+        }
         Object result;
         try {
             result = method.invoke(shard, arguments);
@@ -113,6 +120,9 @@ final class Witness implements InvocationHandler {
             case "snapshot", "checkpoint" -> audit.onRows(life, past, index(), digest());
             case "apply" -> {
                 past = audit.onApplied(life, past, (Input) arguments[0], index());
+                if (!pauses.isEmpty() && arguments[0] instanceof Batch batch) {
+                    audit.onAppliedWhilePaused(batch, pauses);
+                }
                 lastBatch = arguments[0] instanceof Batch batch ? batch : lastBatch;
                 if (index() % ENTRIES_PER_DIGEST == 0) {
                     int objects = Retained.largestCollectionOf(shard);

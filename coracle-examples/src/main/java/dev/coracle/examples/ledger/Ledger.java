@@ -4,7 +4,6 @@ import dev.coracle.HostClient;
 import dev.coracle.RaftException;
 import dev.coracle.effects.Once;
 import dev.coracle.entities.Entities;
-import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.Page;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,7 +29,6 @@ public final class Ledger {
 
     private final HostClient client;
     private final Entities<Account> accounts;
-    private final EntityAdmin admin;
     private final Statement statement;
     private final Audit audit = new Audit();
 
@@ -39,7 +37,6 @@ public final class Ledger {
         this.client = client;
         this.statement = new Statement(statement);
         accounts = Entities.of(client, Account.TYPE);
-        admin = EntityAdmin.of(client, Account.TYPE.name());
     }
 
     /** Opens all accounts. */
@@ -104,19 +101,10 @@ public final class Ledger {
     private CompletableFuture<Boolean> isQuiet(String shard) {
         return client.effects(shard)
                 .status()
-                .thenCompose(status -> status.parked() > 0
-                        ? endLongPauses().thenApply(done -> false)
-                        : CompletableFuture.completedFuture(
-                                status.backlogs().isEmpty() && status.timers() == 0 && status.waitingMessages() == 0));
-    }
-
-    /** Two failovers in a row can park a sound timer or message for a minute. */
-    private CompletableFuture<Void> endLongPauses() {
-        return admin.parked("", Page.MAX_LIMIT)
-                .thenCompose(page -> CompletableFuture.allOf(page.values().stream()
-                        .filter(work -> work.endedLeaders() > 1)
-                        .map(work -> admin.repeat(work.id()))
-                        .toArray(CompletableFuture<?>[]::new)));
+                .thenApply(status -> status.backlogs().isEmpty()
+                        && status.timers() == 0
+                        && status.waitingMessages() == 0
+                        && status.parked() == 0);
     }
 
     /** Asks the hosts until they say yes. A failure counts as no. */

@@ -127,14 +127,7 @@ public final class GroupEffects implements AutoCloseable {
                 worker);
         DecidingStateMachine<C, R> deciding = settings.deciding();
         report = new EffectReport(
-                state,
-                limits,
-                dispatcher,
-                proposals,
-                gaps,
-                deciding == null ? () -> DecidingStateMachine.StoredWork.NONE : deciding::storedWork,
-                settings.group,
-                identity.clusterId());
+                state, limits, dispatcher, proposals, gaps, deciding, settings.group, identity.clusterId());
         decisions = deciding == null
                 ? null
                 : new DecisionLoop<>(
@@ -145,7 +138,7 @@ public final class GroupEffects implements AutoCloseable {
                                 closure,
                                 limits,
                                 report,
-                                () -> logged.get().max(gate.required()).application(),
+                                () -> logged.get().max(gate.required()),
                                 new ApplierProbe(view::members, context.caller(), proposals)),
                         tracker,
                         proposals,

@@ -10,8 +10,11 @@ import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.schema.Values;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** The implementation of {@link EntityAdmin}. */
 public record AdminClient(Router router) implements EntityAdmin {
@@ -39,6 +42,42 @@ public record AdminClient(Router router) implements EntityAdmin {
     @Override
     public CompletableFuture<Boolean> discard(String id) {
         return unpark(WorkId.parse(id), true);
+    }
+
+    @Override
+    public CompletableFuture<Void> pause(String commandClass) {
+        return sendToAll(new Input.Pause(commandClass)).thenAccept(none -> {});
+    }
+
+    @Override
+    public CompletableFuture<Boolean> resume(String commandClass) {
+        return sendToAll(new Input.Resume(commandClass))
+                .thenApply(
+                        before -> commandClass.equals(ALL_CLASSES) ? !before.isEmpty() : before.contains(commandClass));
+    }
+
+    @Override
+    public CompletableFuture<List<String>> paused() {
+        return sendToAll(new Input.ListPaused());
+    }
+
+    /** Returns the sorted union of the classes in the shards' responses. */
+    private CompletableFuture<List<String>> sendToAll(Input request) {
+        return IntStream.range(0, router.shards())
+                .mapToObj(shard -> router.<List<String>>request(
+                        shard,
+                        request,
+                        Mode.ADMINISTRATION,
+                        null,
+                        answer -> Input.ListPaused.CLASSES.decode(answer.orThrow())))
+                .reduce(
+                        CompletableFuture.completedFuture(List.of()),
+                        (some, others) -> some.thenCombine(
+                                others,
+                                (one, other) -> Stream.concat(one.stream(), other.stream())
+                                        .distinct()
+                                        .sorted()
+                                        .toList()));
     }
 
     private CompletableFuture<Boolean> unpark(WorkId id, boolean discards) {

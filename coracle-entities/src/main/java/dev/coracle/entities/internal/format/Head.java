@@ -15,8 +15,15 @@ public record Head(long basis, long receivedIndex, long receivedBytes, Progress 
     public static final Codec<Head> CODEC = Codec.records(Head.class);
     public static final Head NONE = new Head(0, 0, 0, Progress.NONE, 0);
 
+    /**
+     * Returns the size of the inbox, which limits its senders. While {@code takenBytes} may omit the messages of a long
+     * line, the size is estimated from the average message, so that those messages never cause backpressure.
+     */
     public long inboxBytes() {
-        return receivedBytes - progress.takenBytes();
+        long bytes = receivedBytes - progress.takenBytes();
+        return progress.counts().inLines() <= Progress.LINE_PREFIX
+                ? bytes
+                : Math.min(bytes, (received - progress.counts().taken()) * (receivedBytes / received));
     }
 
     public StoredWork storedWork() {

@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.format;
 
 import dev.coracle.Codec;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +17,10 @@ public sealed interface Input
                 Input.ListStates,
                 Input.Inspect,
                 Input.ListParked,
-                Input.Unpark {
+                Input.Unpark,
+                Input.Pause,
+                Input.Resume,
+                Input.ListPaused {
     Codec<Input> CODEC = Codec.records(Input.class);
 
     /** A command. */
@@ -73,5 +77,24 @@ public sealed interface Input
         public Unpark {
             Objects.requireNonNull(id, "id");
         }
+    }
+
+    /** Pauses a command class. The response is that of {@link ListPaused}. */
+    record Pause(String commandClass) implements Input {
+        public Pause {
+            Objects.requireNonNull(commandClass, "commandClass");
+        }
+    }
+
+    /** Resumes a command class. The response is what {@link ListPaused} would have returned before. */
+    record Resume(String commandClass) implements Input {
+        public Resume {
+            Objects.requireNonNull(commandClass, "commandClass");
+        }
+    }
+
+    /** Returns the classes that are paused in the shard. */
+    record ListPaused() implements Input {
+        public static final Codec<List<String>> CLASSES = Codec.list(Codec.utf8());
     }
 }

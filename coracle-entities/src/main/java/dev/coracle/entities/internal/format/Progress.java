@@ -4,14 +4,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the leaders have come. Each batch replaces it.
+ * The leader's counters, cursors and pauses. Each batch replaces the shard's progress.
  *
- * @param lastId the last number that an incarnation, a timer or other work has got
+ * @param lastId the last number that was assigned to an incarnation, a timer or other work
  * @param takenIndex the log index of the last message that has left the inbox
- * @param takenBytes the size of all messages that have ever left it, less those that wait beyond the limit of a line
+ * @param takenBytes the size of all messages that have left the inbox, except those that wait in a line behind the
+ *     first {@link #LINE_PREFIX}
  * @param parked the number of parked rows
  * @param counts the numbers of other rows
- * @param suspicions at most one for each class of commands
+ * @param suspicions the pauses, at most one for each command class
  */
 public record Progress(
         long lastId,
@@ -27,6 +28,12 @@ public record Progress(
         List<Suspicion> suspicions) {
     public static final Progress NONE = new Progress(
             0, 0, 0, 0, Cursor.END, Cursor.END, Cursor.END, Cursor.END, null, new Counts(0, 0, 0, 0), List.of());
+
+    /**
+     * Part of the definition of {@code takenBytes}, and no limit. Release 9e2ff4b3 adds the size of a message when it
+     * moves up into this prefix, so any other accounting would corrupt the size of the inbox when that release leads.
+     */
+    public static final int LINE_PREFIX = 1000;
 
     /**
      * For the status. Invariant: each agrees with the rows.
@@ -51,12 +58,29 @@ public record Progress(
     }
 
     /**
-     * The job that the leader of a term runs first in its next batch.
+     * A crash marker: the job that the leader of a term runs first in its next batch.
      *
-     * @param ifUnfinished what a later leader concludes from finding it
+     * @param ifUnfinished the suspicion that a leader of release 9e2ff4b3 stores if it inherits this mark
      */
     public record Mark(long term, byte[] row, long id, Suspicion ifUnfinished) {}
 
-    /** Jobs of a class of commands have ended leaders, last at a time. */
-    public record Suspicion(String commandClass, int endedLeaders, long timeMillis) {}
+    /**
+     * A pause of a command class, or a temporary suspicion that release 9e2ff4b3 has stored, which is dropped. That
+     * release treats a pause as its strongest suspicion, so automatic pauses need no level.
+     *
+     * @param endedLeaders the cause of a pause, or for a suspicion the number of crashed leaders
+     * @param timeMillis when the pause or the suspicion began
+     */
+    public record Suspicion(String commandClass, int endedLeaders, long timeMillis) {
+        public static final int PAUSED_AUTOMATICALLY = 1_000_000;
+        public static final int PAUSED_BY_OPERATOR = 2_000_000;
+
+        public boolean isPause() {
+            return endedLeaders >= PAUSED_AUTOMATICALLY;
+        }
+
+        public boolean isAutomaticPause() {
+            return isPause() && endedLeaders < PAUSED_BY_OPERATOR;
+        }
+    }
 }

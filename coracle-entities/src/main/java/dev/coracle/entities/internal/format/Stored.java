@@ -41,6 +41,12 @@ public final class Stored {
             Failures failures,
             @Nullable Letter letter,
             byte @Nullable [] timerRow) {
+        /** The level that an operator's pause and {@link #PAUSED_MILLIS} require. */
+        public static final int PAUSE_LEVEL = 9;
+
+        /** Added to the retry time of paused work, which moves that work to the end of the index of retries. */
+        public static final long PAUSED_MILLIS = 1L << 60;
+
         public boolean blocksLine() {
             return letter != null && letter.reason() == null;
         }

@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.leader;
 
+import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.ParkedWork;
@@ -9,6 +10,7 @@ import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.Stored;
 import dev.coracle.entities.internal.format.Texts;
@@ -25,27 +27,14 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
-/** Answers an operator within a batch. */
-final class AdminRequests {
+/** Handles the requests of {@link EntityAdmin} within a batch. */
+record AdminRequests(
+        Schema<?> schema, String group, BatchDraft batch, JobQueue jobs, RuleRunner<?> rules, PausedClasses paused) {
     private static final int MAX_LISTED = 100;
     private static final int MAX_STATE_CHARS = 16_000;
     private static final int MAX_COMMAND_CHARS = 1_000;
 
-    private final Schema<?> schema;
-    private final String group;
-    private final BatchDraft batch;
-    private final JobQueue jobs;
-    private final RuleRunner<?> rules;
-
-    AdminRequests(Schema<?> schema, String group, BatchDraft batch, JobQueue jobs, RuleRunner<?> rules) {
-        this.schema = schema;
-        this.group = group;
-        this.batch = batch;
-        this.jobs = jobs;
-        this.rules = rules;
-    }
-
-    Answer answer(Input request) {
+    Answer answer(Input request, int level) {
         if (request instanceof Input.Inspect inspect) {
             return Values.REPORTS.answer(Values.REPORTS.encode(report(inspect.key())), inspect.shape());
         }
@@ -61,7 +50,40 @@ final class AdminRequests {
                     (row, value) -> Values.PARKED.encode(describe(row, value)));
             return Values.PARKED.answer(Listing.CODEC.encode(found), list.shape());
         }
+        if (request instanceof Input.Pause pause) {
+            return pause(pause.commandClass(), level);
+        }
+        if (request instanceof Input.Resume resume) {
+            Answer before = listPaused();
+            paused.resume(resume.commandClass());
+            return before;
+        }
+        if (request instanceof Input.ListPaused) {
+            return listPaused();
+        }
         return request instanceof Input.Unpark unpark ? unpark(unpark) : Queries.misdirected(request);
+    }
+
+    private Answer pause(String commandClass, int level) {
+        if (level < Stored.Parked.PAUSE_LEVEL) {
+            return Answer.of(Problem.refused(
+                    "level-too-low",
+                    "pausing needs level 9, because a leader of an earlier release would ignore the pause. Upgrade"
+                            + " all hosts, and run `coracle cluster require --level 9`"));
+        }
+        List<String> known = schema.requests().commandClasses();
+        if (!commandClass.equals(EntityAdmin.ALL_CLASSES) && !known.contains(commandClass)) {
+            return Answer.of(Problem.refused(
+                    "unknown-class",
+                    "commandClass: " + Texts.quoted(commandClass) + " is not a command of " + schema.name()
+                            + "; use one of " + known));
+        }
+        paused.pause(commandClass, Progress.Suspicion.PAUSED_BY_OPERATOR);
+        return listPaused();
+    }
+
+    private Answer listPaused() {
+        return new Answer(Input.ListPaused.CLASSES.encode(paused.inThisShard()), null, null);
     }
 
     private Answer unpark(Input.Unpark request) {
@@ -127,7 +149,9 @@ final class AdminRequests {
                 failures.attempts(),
                 failures.endedLeaders(),
                 Instant.ofEpochMilli(failures.sinceMillis()),
-                Instant.ofEpochMilli(work.retryMillis()),
+                paused.includes(job)
+                        ? ParkedWork.WHEN_RESUMED
+                        : Instant.ofEpochMilli(Math.max(job.dueMillis(), batch.nowMillis)),
                 work.blocksLine() ? batch.lines.length(job.key()) : 0);
     }
 

@@ -5,6 +5,7 @@ import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Head;
 import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Stored;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rule.RuleRunner;
 import dev.coracle.entities.internal.schema.Schema;
@@ -15,17 +16,21 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Makes one shard's batches. Calls, messages, timers, retries and chores take one step each in turn. Applier thread only. */
+/**
+ * Builds one shard's batches, taking one step of calls, chores and each lane of jobs in rotation. Applier thread only.
+ */
 public final class Batcher {
-    /** The most steps of each kind in a batch. */
+    /** The maximum number of steps of each kind in a batch. */
     static final int MAX_ROUNDS = 512;
 
-    /** How often a leader that holds jobs looks whether they may run. */
+    /** How often a leader that is holding all jobs checks whether they may run. */
     private static final long HOLD_MILLIS = 50;
+
+    /** How often a leader checks whether a pause has ended, since a resume in another shard does not wake it. */
+    private static final long PAUSE_MILLIS = 1000;
 
     private final Schema<?> schema;
     private final String group;
@@ -33,8 +38,9 @@ public final class Batcher {
     private final RowSource applied;
     private final Neighbours neighbours;
     private @Nullable Suspects suspects;
+    private LanePositions positions = new LanePositions();
 
-    /** Chooses who begins, so that one kind cannot fill every batch with its first step. */
+    /** Rotates the first step, so that one kind of work cannot fill every batch. */
     private int turns;
 
     public Batcher(Schema<?> schema, String group, RuleRunner<?> rules, RowSource applied, Neighbours neighbours) {
@@ -45,31 +51,31 @@ public final class Batcher {
         this.neighbours = neighbours;
     }
 
-    /** Empty if there is nothing to do. */
+    /** Returns the next batch, or an empty optional if there is nothing to do. */
     public Optional<Input> next(Head head, DecidingStateMachine.Turn<Input, Answer> turn) {
         BatchDraft batch = new BatchDraft(applied, head, turn.now().toEpochMilli());
         JobQueue queue = new JobQueue(batch);
+        PausedClasses paused = new PausedClasses(batch, neighbours.pausedInSetOf(group));
         CallRunner calls = new CallRunner(
-                turn, batch, rules, new AdminRequests(schema, group, batch, queue, rules), schema.keyTime());
+                turn, batch, rules, new AdminRequests(schema, group, batch, queue, rules, paused), schema.keyTime());
         List<BooleanSupplier> sources = new ArrayList<>(List.of(calls::step, batch.chores::step));
-        BooleanSupplier holdsJobs = () -> false;
+        long wakeMillis = paused.names.isEmpty() ? Long.MAX_VALUE : batch.nowMillis + PAUSE_MILLIS;
         if (!turn.isHeld()) {
             if (suspects == null || suspects.term != turn.term()) {
                 suspects = new Suspects(turn.term(), head, batch.nowMillis);
+                positions = new LanePositions();
             }
-            JobRunner jobs = new JobRunner(
-                    turn, batch, queue, rules, suspects, new SuspectedClasses(batch, neighbours.of(group)));
-            jobs.resolveMark();
-            boolean holdsAll = suspects.holdsAllJobs(turn);
-            holdsJobs = () -> holdsAll || jobs.awaitsTimeForRisks;
-            if (!holdsAll) {
-                for (Job.Lane lane : Job.Lane.values()) {
-                    sources.add(() -> jobs.step(lane));
-                }
+            positions.restore(queue, head.basis(), paused.names, turn);
+            JobRunner jobs = new JobRunner(turn, batch, queue, rules, suspects, paused, positions.isOutage);
+            if (jobs.resolveMark()) {
+                sources.clear();
+            } else if (!addJobs(jobs, sources)) {
+                wakeMillis = batch.nowMillis + HOLD_MILLIS;
             }
-        } else if (batch.mark != null && batch.mark.term() == turn.term()) {
-            // Otherwise the next leader would blame a job that has done no harm.
-            batch.mark = null;
+        } else {
+            positions = new LanePositions();
+            // Withdraw this leader's mark, or the next leader would blame a harmless job.
+            batch.mark = batch.mark != null && batch.mark.term() == turn.term() ? null : batch.mark;
         }
         Collections.rotate(sources, turns++);
         fill(
@@ -77,16 +83,40 @@ public final class Batcher {
                 turn,
                 () -> batch.bytes() + calls.answerBytes >= Batch.FULL_BYTES
                         || batch.outgoing.bytes() >= Math.max(1, turn.roomBytes()));
-        if (calls.hasAnswered || batch.hasChanges()) {
+        positions.save(queue);
+        // Skipping changes no row, but an empty batch leads to another turn, which continues behind the skipped jobs.
+        if (calls.hasAnswered || queue.hasSkipped || batch.hasChanges()) {
+            positions.proposedBasis = head.basis();
             return Optional.of(batch.toBatch());
         }
-        OptionalLong wakeMillis =
-                holdsJobs.getAsBoolean() ? OptionalLong.of(batch.nowMillis + HOLD_MILLIS) : batch.nextDueMillis();
-        wakeMillis.ifPresent(time -> turn.wakeAt(Instant.ofEpochMilli(time)));
+        wakeMillis = Math.min(wakeMillis, batch.nextDueMillis());
+        if (wakeMillis < Stored.Parked.PAUSED_MILLIS) {
+            turn.wakeAt(Instant.ofEpochMilli(wakeMillis));
+        }
         return Optional.empty();
     }
 
-    /** The first round ignores the time, so that an empty batch means that no source can go on. */
+    /** Adds the lanes of jobs to a batch's sources, or marks a suspect instead. Returns false if all jobs must wait. */
+    private boolean addJobs(JobRunner jobs, List<BooleanSupplier> sources) {
+        Suspects term = jobs.suspects();
+        long nowMillis = jobs.batch().nowMillis;
+        if (term.holdsAllJobs(jobs.turn())) {
+            return false;
+        }
+        Job suspect = jobs.firstSuspect();
+        if (suspect != null && jobs.turn().respondingPart() > 0.5 && term.tryBeginRetry(neighbours, group, nowMillis)) {
+            jobs.mark(suspect);
+        }
+        if (suspect != null || term.yieldsTo(neighbours, nowMillis)) {
+            return false;
+        }
+        for (Job.Lane lane : Job.Lane.values()) {
+            sources.add(() -> jobs.step(lane));
+        }
+        return true;
+    }
+
+    /** The first round ignores the time limit, so that an empty batch means that no source can continue. */
     private static void fill(
             List<BooleanSupplier> sources, DecidingStateMachine.Turn<?, ?> turn, BooleanSupplier isFull) {
         for (int round = 0; round < MAX_ROUNDS && !sources.isEmpty(); round++) {

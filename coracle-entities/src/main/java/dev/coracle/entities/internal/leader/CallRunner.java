@@ -49,7 +49,9 @@ final class CallRunner {
         }
         Answer answer = call.request() instanceof Input.Call command
                 ? answer(command)
-                : call.isAdministration() ? admin.answer(call.request()) : Queries.misdirected(call.request());
+                : call.isAdministration()
+                        ? admin.answer(call.request(), turn.requiredLevel())
+                        : Queries.misdirected(call.request());
         if (answer == null) {
             call.refuseAsFull();
         } else {

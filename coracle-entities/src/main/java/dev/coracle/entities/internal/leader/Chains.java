@@ -1,11 +1,12 @@
 package dev.coracle.entities.internal.leader;
 
 import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.work.BatchDraft;
 import dev.coracle.entities.internal.work.Outgoing;
 
 /**
- * Bounds messages that multiply. A full inbox cannot hold them back, since only running them shrinks it. A chain that does not multiply takes no
- * further room, and only its share of each batch.
+ * Limits the fan-out of chains of messages. Backpressure cannot stop such a chain, because only running its messages
+ * shrinks the inbox. A chain that does not multiply needs no more space, and takes only its share of each batch.
  */
 final class Chains {
     /** A single message may become 65,536 without any check. */
@@ -18,15 +19,15 @@ final class Chains {
 
     private Chains() {}
 
-    /** Notes in a job's messages how far their chain has grown. Returns false if it must not grow now. */
-    static boolean maybeExtend(Job job, Outgoing effects, long waitingJobs) {
+    /** Records the chain's growth in the messages that a job sends. Returns false if the chain must not grow now. */
+    static boolean maybeExtend(Job job, Outgoing effects, BatchDraft batch) {
         Letter cause = job.letter();
         int count = effects.messageCount();
         if (cause == null || count == 0) {
             return true;
         }
         int doublings = cause.doublings() + Integer.SIZE - Integer.numberOfLeadingZeros(count - 1);
-        if (count > 1 && doublings > FREE_DOUBLINGS && waitingJobs >= MAX_WAITING && !job.isForced()) {
+        if (count > 1 && doublings > FREE_DOUBLINGS && batch.waitingJobs(job.key()) >= MAX_WAITING && !job.isForced()) {
             return false;
         }
         if (doublings > 0) {

@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.leader;
 
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.Stored;
 import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.schema.RequestTypes;
@@ -9,11 +10,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A timer or a message that can run.
+ * A pending timer or message.
  *
- * @param row where it waits: among the timers, in the inbox, in a line, or parked
- * @param id tells it from an earlier or later job in that row
- * @param timerRow null exactly if it has a letter
+ * @param row the key of the job's row: a timer, a message in the inbox or in a line, or parked work
+ * @param id distinguishes the job from an earlier or later job in the same row
+ * @param timerRow the key of the timer's row, or null for a message
  */
 record Job(
         byte[] row,
@@ -24,11 +25,13 @@ record Job(
         @Nullable Letter letter,
         byte @Nullable [] timerRow,
         Stored.@Nullable Parked parked) {
-    /** The sources that share a batch with the calls and the chores. */
+    /** The queues of jobs, which take turns in a batch. */
     enum Lane {
-        MESSAGES,
+        LINES,
+        INBOX,
         TIMERS,
-        RETRIES
+        RETRIES,
+        PAUSED
     }
 
     static Job of(byte[] row, long id, Letter letter) {
@@ -36,7 +39,10 @@ record Job(
     }
 
     Lane lane() {
-        return parked != null ? Lane.RETRIES : letter != null ? Lane.MESSAGES : Lane.TIMERS;
+        if (parked != null) {
+            return parked.retryMillis() >= Stored.Parked.PAUSED_MILLIS ? Lane.PAUSED : Lane.RETRIES;
+        }
+        return letter == null ? Lane.TIMERS : row[0] == RowKeys.INBOX ? Lane.INBOX : Lane.LINES;
     }
 
     WorkId workId() {
@@ -52,13 +58,18 @@ record Job(
         return RequestTypes.classOf(command);
     }
 
-    /** Whether an operator has asked for this attempt. */
+    /** Returns true if an operator has requested this attempt. */
     boolean isForced() {
         return parked != null && parked.forced();
     }
 
     int endedLeaders() {
         return parked == null ? 0 : parked.failures().endedLeaders();
+    }
+
+    /** Returns true if a leader crashed, hung or was replaced during the job's last attempt. */
+    boolean isSuspect() {
+        return endedLeaders() > 0;
     }
 
     boolean isSameAttempt(@Nullable Job other) {

@@ -5,39 +5,52 @@ import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.Stored;
 import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.work.Agenda;
 import dev.coracle.entities.internal.work.BatchDraft;
-import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Finds, removes and parks jobs wherever they wait. It reads each through the batch's changes, so a timer that was just cancelled is gone. */
+/** Finds, removes and parks jobs. Reads include the batch's changes, so a timer that was just cancelled is gone. */
 final class JobQueue {
-    private static final long MAX_PAUSE_MILLIS = 300_000;
-    private static final long MAX_POSTPONEMENT_MILLIS = 60_000;
+    /** The retry time of a suspect, which puts it before all other retries. */
+    static final long SUSPECT_MILLIS = 0;
 
-    /** By the number of ended leaders. The first may have been an ordinary failover, and so may any other. */
-    private static final List<Duration> PAUSES_AFTER_LEADERS =
-            List.of(Duration.ofSeconds(1), Duration.ofMinutes(1), Duration.ofHours(1), Duration.ofDays(1));
+    private static final long MAX_BACKOFF_MILLIS = 300_000;
+
+    /** How often a paused job is checked below level 9, where a leader may be of a release that cannot resume it. */
+    private static final long RECHECK_MILLIS = 60_000;
 
     private final BatchDraft batch;
+    boolean hasSkipped;
 
     JobQueue(BatchDraft batch) {
         this.batch = batch;
     }
 
-    /** A line that can move comes before the inbox, which could otherwise refill it for ever. */
+    Agenda indexOf(Job.Lane lane) {
+        return switch (lane) {
+            case LINES -> batch.lineIndex;
+            case TIMERS -> batch.timerIndex;
+            case RETRIES -> batch.retryIndex;
+            case PAUSED -> batch.pausedIndex;
+            case INBOX -> throw new IllegalArgumentException("the inbox has no index");
+        };
+    }
+
     @Nullable
     Job first(Job.Lane lane) {
-        byte[] row = switch (lane) {
-            case MESSAGES -> batch.lines.firstReady();
-            case TIMERS -> batch.timers.firstDue();
-            case RETRIES -> batch.parking.firstDue();
-        };
-        if (row != null) {
-            return Objects.requireNonNull(at(row), "an index names a row that does not exist");
+        if (lane == Job.Lane.INBOX) {
+            return firstReceived();
         }
-        return lane == Job.Lane.MESSAGES ? firstReceived() : null;
+        byte[] row = lane == Job.Lane.LINES
+                ? batch.lines.firstReady()
+                : indexOf(lane).firstDueRow();
+        return row == null ? null : Objects.requireNonNull(at(row), "an index names a row that does not exist");
+    }
+
+    void skipFirst(Job.Lane lane) {
+        indexOf(lane).skipFirst();
+        hasSkipped = true;
     }
 
     private @Nullable Job firstReceived() {
@@ -75,7 +88,7 @@ final class JobQueue {
         return new Job(
                 row,
                 RowKeys.numberOf(row),
-                work.retryMillis(),
+                work.retryMillis() % Stored.Parked.PAUSED_MILLIS,
                 RowKeys.entityOf(row),
                 command,
                 letter,
@@ -96,42 +109,52 @@ final class JobQueue {
         }
     }
 
-    void park(Job job, String reason, boolean endedLeader) {
-        Stored.Parked parked = job.parked();
-        Stored.Failures before = parked == null ? new Stored.Failures(batch.nowMillis, 0, 0, "") : parked.failures();
-        long pauseMillis = endedLeader
-                ? PAUSES_AFTER_LEADERS
-                        .get(Math.min(before.endedLeaders(), PAUSES_AFTER_LEADERS.size() - 1))
-                        .toMillis()
-                : Math.min(1000L << Math.min(before.attempts(), 20), MAX_PAUSE_MILLIS);
-        // A job that has merely thrown has shown that it leaves its leader running.
-        Stored.Failures failures = new Stored.Failures(
-                before.sinceMillis(), before.attempts() + 1, endedLeader ? before.endedLeaders() + 1 : 0, reason);
-        put(job, batch.nowMillis + pauseMillis, failures);
-    }
-
-    /** Parks a job without an attempt, until a time. If that has passed, the pause grows with its wait, since each look writes its row. */
-    void postpone(Job job, long earliestMillis) {
-        Stored.Parked parked = job.parked();
-        Stored.Failures failures = parked != null
-                ? parked.failures()
-                : new Stored.Failures(
-                        batch.nowMillis,
-                        0,
-                        0,
-                        "it has not run, since another " + job.commandClass() + " may have hung or ended a leader");
-        long pauseMillis = Math.min((batch.nowMillis - failures.sinceMillis()) / 4, MAX_POSTPONEMENT_MILLIS);
+    /** Parks a job that has failed, with exponential backoff. Since the job has returned, it is no longer a suspect. */
+    void park(Job job, String reason) {
+        Stored.Failures before = failuresOf(job);
         put(
                 job,
-                earliestMillis > batch.nowMillis ? earliestMillis : batch.nowMillis + Math.max(1000, pauseMillis),
-                failures);
+                batch.nowMillis + Math.min(1000L << Math.min(before.attempts(), 20), MAX_BACKOFF_MILLIS),
+                new Stored.Failures(before.sinceMillis(), before.attempts() + 1, 0, reason));
+    }
+
+    /** Parks a job whose leader did not finish it. */
+    void parkAsSuspect(Job job) {
+        Stored.Failures before = failuresOf(job);
+        put(
+                job,
+                SUSPECT_MILLIS,
+                new Stored.Failures(
+                        before.sinceMillis(),
+                        before.attempts() + 1,
+                        before.endedLeaders() + 1,
+                        "its leader crashed, hung or was replaced while it ran"));
+    }
+
+    /** Parks a job until its class is resumed. Paused jobs keep the order of their due times, suspects first. */
+    void parkAsPaused(Job job, int level) {
+        if (job.lane() == Job.Lane.PAUSED) {
+            skipFirst(Job.Lane.PAUSED);
+        } else if (level < Stored.Parked.PAUSE_LEVEL) {
+            put(job, batch.nowMillis + RECHECK_MILLIS, failuresOf(job));
+        } else {
+            long dueMillis = job.letter() == null || job.parked() != null ? job.dueMillis() : batch.nowMillis;
+            put(job, Stored.Parked.PAUSED_MILLIS + Math.max(0, dueMillis), failuresOf(job));
+        }
+    }
+
+    private Stored.Failures failuresOf(Job job) {
+        Stored.Parked parked = job.parked();
+        return parked != null
+                ? parked.failures()
+                : new Stored.Failures(batch.nowMillis, 0, 0, "its command class was paused when it became due");
     }
 
     private void put(Job job, long retryMillis, Stored.Failures failures) {
         WorkId id = job.workId();
         if (job.lane() == Job.Lane.TIMERS) {
-            batch.timers.suspend(job.dueMillis(), job.id());
-        } else if (job.lane() == Job.Lane.MESSAGES) {
+            batch.timerIndex.remove(job.dueMillis(), job.id());
+        } else if (job.parked() == null) {
             remove(job);
             id = new WorkId(job.key(), batch.nextId());
         }

@@ -3,29 +3,77 @@ package dev.coracle.entities.internal.leader;
 import dev.coracle.entities.internal.format.Progress;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 
 /**
- * The marks and suspicions that one host's replicas of a type have applied. Without them each shard would lose leaders to the same bug. They only
- * delay jobs, and they expire, so an outdated replica does no lasting harm. Thread-safe.
+ * State that one host's replicas of an entity type share. They honor each other's automatic pauses, so that a bug does
+ * not crash leaders in every shard. They also retry suspects one at a time, because a crash is blamed on every job that
+ * is running on the host. Thread-safe.
  */
 public final class Neighbours {
-    private final Map<String, Progress> byGroup = new ConcurrentSkipListMap<>();
+    /** An ordinary failover resolves a mark sooner. */
+    private static final long STALE_MILLIS = 5000;
 
+    /** For each shard that has a mark or a suspect, the time at which that job was first marked. */
+    private final Map<String, Long> markedSince = new ConcurrentHashMap<>();
+
+    private final Map<String, List<String>> pausedByGroup = new ConcurrentHashMap<>();
+    private final AtomicReference<String> retryingGroup;
+
+    public Neighbours() {
+        this(new AtomicReference<>(""));
+    }
+
+    /** @param retryingGroup the group that is retrying a suspect, or an empty string; may be shared among types */
+    public Neighbours(AtomicReference<String> retryingGroup) {
+        this.retryingGroup = retryingGroup;
+    }
+
+    /** Records the progress that a replica has applied. */
     public void note(String group, Progress progress) {
-        if (progress.mark() == null && progress.suspicions().isEmpty()) {
-            byGroup.remove(group);
-        } else {
-            byGroup.put(group, progress);
+        Progress.Mark mark = progress.mark();
+        // A restored copy has no slash in its name, and must not affect the live shards.
+        if (group.contains("/")) {
+            List<String> paused = progress.suspicions().stream()
+                    .filter(Progress.Suspicion::isAutomaticPause)
+                    .map(Progress.Suspicion::commandClass)
+                    .toList();
+            pausedByGroup.compute(group, (key, before) -> paused.isEmpty() ? null : paused);
+            if (progress.retries().timeMillis() != JobQueue.SUSPECT_MILLIS) {
+                markedSince.compute(
+                        group,
+                        (key, before) ->
+                                mark == null ? null : mark.ifUnfinished().timeMillis());
+            }
+        }
+        if (mark == null) {
+            retryingGroup.updateAndGet(holder -> holder.equals(group) ? "" : holder);
         }
     }
 
-    List<Progress> of(String group) {
-        return byGroup.isEmpty()
-                ? List.of()
-                : byGroup.entrySet().stream()
-                        .filter(each -> !each.getKey().equals(group))
-                        .map(Map.Entry::getValue)
-                        .toList();
+    /** Returns the classes that are paused automatically in any shard of a group's set. */
+    Set<String> pausedInSetOf(String group) {
+        String prefix = group.substring(0, group.indexOf('/') + 1);
+        return prefix.isEmpty() || pausedByGroup.isEmpty()
+                ? Set.of()
+                : pausedByGroup.entrySet().stream()
+                        .filter(other -> other.getKey().startsWith(prefix))
+                        .flatMap(other -> other.getValue().stream())
+                        .collect(Collectors.toSet());
+    }
+
+    /** Returns true if a marked job has remained unfinished for so long that the hosts are probably in a crash loop. */
+    boolean hasStaleMark(long nowMillis) {
+        return markedSince.values().stream().anyMatch(since -> nowMillis - since > STALE_MILLIS);
+    }
+
+    /** Returns true if the group may retry a suspect now. An overdue group displaces one that may be hanging. */
+    boolean tryBeginRetry(String group, boolean isOverdue) {
+        return retryingGroup
+                .updateAndGet(holder -> holder.isEmpty() || isOverdue ? group : holder)
+                .equals(group);
     }
 }

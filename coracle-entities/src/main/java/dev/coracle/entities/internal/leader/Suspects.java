@@ -2,69 +2,84 @@ package dev.coracle.entities.internal.leader;
 
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.Head;
-import dev.coracle.entities.internal.format.RowKeys;
 import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which jobs may have ended the leader before this one, and so need a mark. That leader ran at most one batch that it has not logged, so they are
- * among the first {@link Batcher#MAX_ROUNDS} of each lane. Lives for one term.
+ * Tracks, for one term, the jobs that may have crashed the previous leader and therefore need a mark. That leader ran
+ * at most one batch that it did not log, so these jobs are among the first {@link Batcher#MAX_ROUNDS} of each lane.
  */
 final class Suspects {
-    /** The former leader's clock may have been ahead. */
+    /** The previous leader's clock may have been ahead. */
     private static final long CLOCK_MARGIN_MILLIS = 60_000;
 
-    private static final class OfLane {
-        int tried;
+    /** How long a shard's jobs wait while other shards of the host retry their suspects. */
+    private static final long MAX_WAIT_MILLIS = 2000;
 
-        /** It has returned in this term, but may have to run again for lack of room. */
+    /** How long a new leader lets the suspects of other shards go first during a crash loop. */
+    private static final long HEAD_START_MILLIS = 10_000;
+
+    private static final class OfLane {
+        int finished;
+
+        /** A job that has returned in this term, but may have to run again because the shard was full. */
         @Nullable
         Job lastTried;
     }
 
     final long term;
     private final Head inherited;
-    private final long dueByMillis;
-    private boolean awaitsMajority;
+    private final long beginMillis;
     private final Map<Job.Lane, OfLane> lanes = new EnumMap<>(Job.Lane.class);
+    private boolean awaitsMajority;
+    private long waitingSinceMillis = Long.MAX_VALUE;
 
     Suspects(long term, Head inherited, long nowMillis) {
         this.term = term;
         this.inherited = inherited;
-        dueByMillis = nowMillis + CLOCK_MARGIN_MILLIS;
+        beginMillis = nowMillis;
         awaitsMajority =
                 inherited.progress().mark() != null || inherited.progress().parked() > 0;
     }
 
-    /** A rule that has hung leaders in one job is likely to do so in the next. The replicas that are left must stay able to answer calls. */
+    /** Returns true while a job may have hung most replicas. The last replica must remain able to serve calls. */
     boolean holdsAllJobs(DecidingStateMachine.Turn<?, ?> turn) {
         awaitsMajority = awaitsMajority && turn.respondingPart() <= 0.5;
         return awaitsMajority;
     }
 
-    boolean includes(Job job) {
-        return laneOf(job).tried < Batcher.MAX_ROUNDS && isInherited(job);
+    /** Without this wait, each restart could crash on a new job in another shard, and no job would crash twice. */
+    boolean yieldsTo(Neighbours neighbours, long nowMillis) {
+        return Math.abs(nowMillis - beginMillis) < HEAD_START_MILLIS && neighbours.hasStaleMark(nowMillis);
     }
 
-    boolean hasReturned(Job job) {
-        return job.isSameAttempt(laneOf(job).lastTried);
+    boolean tryBeginRetry(Neighbours neighbours, String group, long nowMillis) {
+        waitingSinceMillis = Math.min(waitingSinceMillis, nowMillis);
+        boolean begins = neighbours.tryBeginRetry(group, nowMillis - waitingSinceMillis >= MAX_WAIT_MILLIS);
+        waitingSinceMillis = begins ? Long.MAX_VALUE : waitingSinceMillis;
+        return begins;
+    }
+
+    boolean needsMark(Job job) {
+        OfLane lane = laneOf(job);
+        return !job.isSameAttempt(lane.lastTried)
+                && (job.isForced() || (lane.finished < Batcher.MAX_ROUNDS && isInherited(job)));
     }
 
     private boolean isInherited(Job job) {
-        return switch (job.row()[0]) {
-            case RowKeys.INBOX -> job.id() <= inherited.receivedIndex();
-            // Behind parked work there may be messages that the former leader had in its inbox.
-            case RowKeys.WAITING -> inherited.receivedIndex() > 0;
-            default -> job.id() <= inherited.progress().lastId() && job.dueMillis() <= dueByMillis;
+        return switch (job.lane()) {
+            case INBOX -> job.id() <= inherited.receivedIndex();
+            // A line may contain messages that the previous leader had in its inbox.
+            case LINES -> inherited.receivedIndex() > 0;
+            case TIMERS, RETRIES, PAUSED ->
+                job.id() <= inherited.progress().lastId() && job.dueMillis() <= beginMillis + CLOCK_MARGIN_MILLIS;
         };
     }
 
-    void onTried(Job job) {
+    void onReturned(Job job, boolean isFinished) {
         OfLane lane = laneOf(job);
-        if (!job.isSameAttempt(lane.lastTried)) {
-            lane.tried++;
-        }
+        lane.finished += isFinished ? 1 : 0;
         lane.lastTried = job;
     }
 

@@ -79,6 +79,11 @@ public class LocalTurn implements DecidingStateMachine.Turn<Input, Answer> {
     }
 
     @Override
+    public int requiredLevel() {
+        return Integer.MAX_VALUE;
+    }
+
+    @Override
     public boolean isOver() {
         return false;
     }
@@ -101,11 +106,6 @@ public class LocalTurn implements DecidingStateMachine.Turn<Input, Answer> {
     @Override
     public double respondingPart() {
         return 1;
-    }
-
-    @Override
-    public boolean isTimeForRisks() {
-        return true;
     }
 
     @Override

@@ -77,6 +77,15 @@ public final class RequestTypes {
                 : "";
     }
 
+    /** Returns the sorted simple names of the command classes. */
+    public List<String> commandClasses() {
+        return results.keySet().stream()
+                .filter(Command.class::isAssignableFrom)
+                .map(Class::getSimpleName)
+                .sorted()
+                .toList();
+    }
+
     public Values<Object> values() {
         return requests;
     }

@@ -5,11 +5,14 @@ import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Effects;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Returned;
+import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.Progress;
+import java.util.List;
 import java.util.Optional;
 
 /** A shard as the framework sees it, wherever its rows are. */
@@ -51,5 +54,18 @@ public interface ShardMachine extends DecidingStateMachine<Input, Answer>, Query
     @Override
     default DecidingStateMachine.StoredWork storedWork() {
         return state().head().storedWork();
+    }
+
+    @Override
+    default List<String> warnings() {
+        return state().head().progress().suspicions().stream()
+                .filter(Progress.Suspicion::isPause)
+                .map(pause -> "the timers and messages of "
+                        + (pause.commandClass().equals(EntityAdmin.ALL_CLASSES) ? "all classes" : pause.commandClass())
+                        + (pause.isAutomaticPause()
+                                ? " are paused, because one of them crashed or hung two leaders. Deploy a fix, and"
+                                : " were paused by an operator. To continue,")
+                        + " run `coracle entities resume`")
+                .toList();
     }
 }

@@ -10,14 +10,18 @@ import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.leader.Neighbours;
 import dev.coracle.entities.internal.schema.Schema;
 import dev.coracle.entities.internal.schema.Values;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /** Entity types as the types of groups. */
 public final class ShardTypes {
+    /** Shared by all types, because a crash ends the whole JVM. */
+    private static final AtomicReference<String> RETRYING_GROUP = new AtomicReference<>("");
+
     private ShardTypes() {}
 
     public static GroupType<Input, Answer, ShardMachine> onDisk(EntityType<?> type) {
-        Neighbours neighbours = new Neighbours();
+        Neighbours neighbours = new Neighbours(RETRYING_GROUP);
         return of(type, group -> new RocksShard(Schema.of(type), group, neighbours));
     }
 

@@ -8,12 +8,13 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An index of rows by time, during one batch. What the batch adds becomes due in the next.
+ * An index of rows by due time, as one batch sees it. Entries that the batch adds become due in the next batch.
  *
- * <p>RocksDB steps over each deleted row until it is compacted. So a search begins at a stored cursor, behind all entries that are done. It ends a
- * little after the present, since most of the later entries may have been cancelled, and looks further only after it has found nothing.
+ * <p>RocksDB steps over each deleted row until it is compacted. A search therefore starts at a stored cursor, behind
+ * all finished entries. It ends shortly after the current time, since most later entries may have been cancelled, and
+ * looks further only if it finds nothing.
  */
-final class Agenda {
+public final class Agenda {
     private static final int PAGE = 64;
 
     /** A search looks ahead by a second, and 16 times as far after each miss. After so many misses it has no end. */
@@ -39,6 +40,7 @@ final class Agenda {
 
     private Progress.Cursor unread;
     private Progress.Cursor firstAdded = Progress.Cursor.END;
+    private Progress.Cursor firstSkipped = Progress.Cursor.END;
 
     Agenda(byte kind, Progress.Cursor cursor, Overlay rows, long nowMillis) {
         this.kind = kind;
@@ -52,11 +54,11 @@ final class Agenda {
         firstAdded = firstAdded.min(new Progress.Cursor(timeMillis, id, 0));
     }
 
-    void remove(long timeMillis, long id) {
+    public void remove(long timeMillis, long id) {
         rows.delete(RowKeys.indexed(kind, timeMillis, id));
     }
 
-    /** The first entry if it is due. It stays the first until it is removed. */
+    /** Returns the first entry if it is due. It remains the first until it is removed or skipped. */
     @Nullable
     Due firstDue() {
         while (first() == null && unread.timeMillis() <= nowMillis) {
@@ -66,9 +68,25 @@ final class Agenda {
         return first != null && first.timeMillis() <= nowMillis ? first : null;
     }
 
-    byte @Nullable [] firstDueRow() {
+    public byte @Nullable [] firstDueRow() {
         Due due = firstDue();
         return due == null ? null : due.row;
+    }
+
+    /** Steps over the entry that {@link #firstDue} has returned, and leaves it in the index. */
+    public void skipFirst() {
+        firstSkipped = firstSkipped.min(position());
+        page.removeFirst();
+    }
+
+    /** Continues at the {@link #position} of an earlier batch. Must precede the first search. */
+    public void seek(Progress.Cursor position) {
+        firstSkipped = unread;
+        unread = position;
+    }
+
+    public boolean hasSkipped() {
+        return !firstSkipped.equals(Progress.Cursor.END);
     }
 
     private @Nullable Due first() {
@@ -99,8 +117,13 @@ final class Agenda {
         return page.size() == PAGE || (!page.isEmpty() && page.getLast().timeMillis() > nowMillis);
     }
 
-    /** Where the next batch begins. */
+    /** Returns the cursor to store, which is before all entries, including skipped ones. */
     Progress.Cursor cursor() {
+        return position().min(firstSkipped);
+    }
+
+    /** Returns a position that is before all entries that were not skipped. */
+    public Progress.Cursor position() {
         Due first = first();
         return (first == null ? unread : new Progress.Cursor(first.timeMillis(), first.id(), 0)).min(firstAdded);
     }

@@ -4,15 +4,15 @@ import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Head;
 import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.Stored;
 import dev.coracle.entities.internal.rows.Overlay;
 import dev.coracle.entities.internal.rows.RowSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The shard as it will be if one batch is accepted. Nothing of it outlives the turn but that batch. */
+/** The state that the shard will have if the batch under construction is accepted. Lives for one turn. */
 public final class BatchDraft {
     public final Overlay rows;
     public final Outgoing outgoing = new Outgoing();
@@ -24,11 +24,14 @@ public final class BatchDraft {
     public final long nowMillis;
     public Progress.@Nullable Mark mark;
     public final List<Progress.Suspicion> suspicions;
+    public final Agenda timerIndex;
+    public final Agenda retryIndex;
+    public final Agenda lineIndex;
+
+    /** The end of the index of retries, which holds the paused work. All its entries count as due. */
+    public final Agenda pausedIndex;
 
     private final Head head;
-    private final Agenda timerIndex;
-    private final Agenda retryIndex;
-    private final Agenda lineIndex;
     private final Agenda choreIndex;
     private long lastId;
 
@@ -42,6 +45,11 @@ public final class BatchDraft {
         rows = new Overlay(applied);
         timerIndex = new Agenda(RowKeys.TIMERS, before.timers(), rows, nowMillis);
         retryIndex = new Agenda(RowKeys.RETRIES, before.retries(), rows, nowMillis);
+        pausedIndex = new Agenda(
+                RowKeys.RETRIES,
+                new Progress.Cursor(Stored.Parked.PAUSED_MILLIS, 0, 0),
+                rows,
+                2 * Stored.Parked.PAUSED_MILLIS);
         lineIndex = new Agenda(RowKeys.LINES, before.lines(), rows, nowMillis);
         choreIndex = new Agenda(RowKeys.CHORES, before.chores(), rows, nowMillis);
         inbox = new Inbox(head, rows);
@@ -61,26 +69,26 @@ public final class BatchDraft {
         return ++lastId;
     }
 
-    /** How many messages wait, and how many jobs are parked. */
-    public long waitingJobs() {
-        return head.received() - inbox.taken + lines.count + parking.count;
+    /** Returns the number of messages in the inbox and in one entity's line, plus the number of parked jobs. */
+    public long waitingJobs(String entity) {
+        return head.received() - inbox.taken + lines.length(entity) + parking.count;
     }
 
     public long bytes() {
         return rows.bytes() + outgoing.bytes();
     }
 
-    /** The ids that discarded commands have taken are no change. */
+    /** Returns true if the batch changes the shard. IDs that rolled-back commands have consumed do not count. */
     public boolean hasChanges() {
         return bytes() > 0 || !progress(head.progress().lastId()).equals(head.progress());
     }
 
-    /** The next time in the future at which something may be due. */
-    public OptionalLong nextDueMillis() {
+    /** Returns the next future time at which something may be due, or {@code Long.MAX_VALUE}. */
+    public long nextDueMillis() {
         return Stream.of(timerIndex, retryIndex, choreIndex)
-                .mapToLong(index -> index.cursor().timeMillis())
-                .filter(time -> time > nowMillis && time != Long.MAX_VALUE)
-                .min();
+                .mapToLong(index -> index.position().timeMillis())
+                .filter(time -> time > nowMillis)
+                .reduce(Long.MAX_VALUE, Math::min);
     }
 
     public Batch toBatch() {

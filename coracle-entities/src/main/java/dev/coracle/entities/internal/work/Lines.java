@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.work;
 
 import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.Stored;
 import dev.coracle.entities.internal.rows.Overlay;
@@ -8,15 +9,12 @@ import java.util.Objects;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The messages that wait behind a parked one. Invariant: an entity has a line exactly while a message to it is parked or waits. */
+/**
+ * The per-entity queues of messages that wait behind a parked message. A line is limited only by disk space.
+ * Invariant: an entity has a line exactly while a message to it is parked or waiting.
+ */
 public final class Lines {
-    /**
-     * Beyond this, messages with a refund are returned. The others still wait, since nothing else could take their place. Invariant:
-     * those count in the size of the inbox, whose limit holds their senders back.
-     */
-    public static final int LIMIT = 1000;
-
-    /** Lines are due at once, whatever the clock says. */
+    /** A line that is no longer blocked is due regardless of the clock. */
     private static final long ALWAYS = Long.MIN_VALUE;
 
     private static final Stored.Line EMPTY = new Stored.Line(0, 0, 0);
@@ -48,14 +46,14 @@ public final class Lines {
         Stored.Line line = of(letter.to());
         byte[] value = Stored.LETTER.encode(letter);
         rows.put(RowKeys.of(RowKeys.WAITING, letter.to(), line.end()), value);
-        if (line.end() - line.first() >= LIMIT) {
+        if (line.end() - line.first() >= Progress.LINE_PREFIX) {
             inbox.takenBytes -= value.length;
         }
         count++;
         set(letter.to(), new Stored.Line(line.first(), line.end() + 1, line.readyId()));
     }
 
-    /** The row of the first message in a line that is no longer blocked. */
+    /** Returns the row of the first message in a line that is no longer blocked. */
     public byte @Nullable [] firstReady() {
         byte[] line = ready.firstDueRow();
         if (line == null) {
@@ -69,9 +67,10 @@ public final class Lines {
         Stored.Line line = of(entity);
         rows.delete(RowKeys.of(RowKeys.WAITING, entity, line.first()));
         count--;
-        if (line.end() - line.first() > LIMIT) {
-            inbox.takenBytes +=
-                    Objects.requireNonNull(rows.get(RowKeys.of(RowKeys.WAITING, entity, line.first() + LIMIT))).length;
+        if (line.end() - line.first() > Progress.LINE_PREFIX) {
+            inbox.takenBytes += Objects.requireNonNull(
+                            rows.get(RowKeys.of(RowKeys.WAITING, entity, line.first() + Progress.LINE_PREFIX)))
+                    .length;
         }
         if (line.first() + 1 < line.end()) {
             set(entity, new Stored.Line(line.first() + 1, line.end(), line.readyId()));

@@ -6,7 +6,7 @@ import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.rows.Overlay;
 import org.jspecify.annotations.Nullable;
 
-/** The timers and messages that have failed. Invariant: each has one entry in the index of retries. */
+/** The timers and messages that have failed or are paused. Invariant: each has one entry in the index of retries. */
 public final class Parking {
     private final Overlay rows;
     private final Agenda retries;
@@ -22,10 +22,6 @@ public final class Parking {
 
     public Stored.@Nullable Parked get(WorkId id) {
         return count == 0 ? null : rows.get(RowKeys.parked(id), Stored.PARKED);
-    }
-
-    public byte @Nullable [] firstDue() {
-        return retries.firstDueRow();
     }
 
     public void put(WorkId id, Stored.Parked work) {

@@ -4,7 +4,6 @@ import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.Stored;
 import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.rows.Overlay;
-import org.jspecify.annotations.Nullable;
 
 /** The timers. Invariant: each is either in the index of timers, or parked under its id. */
 public final class TimerRows {
@@ -18,10 +17,6 @@ public final class TimerRows {
         this.index = index;
         this.parking = parking;
         this.count = count;
-    }
-
-    public byte @Nullable [] firstDue() {
-        return index.firstDueRow();
     }
 
     public void put(byte[] row, Stored.Timer timer) {
@@ -40,11 +35,6 @@ public final class TimerRows {
             index.remove(timer.timeMillis(), timer.id());
             parking.remove(new WorkId(RowKeys.entityOf(row), timer.id()));
         }
-    }
-
-    /** Takes a timer that is being parked out of the index. */
-    public void suspend(long timeMillis, long id) {
-        index.remove(timeMillis, id);
     }
 
     /** False once the entity has been deleted, even if it was created again. */

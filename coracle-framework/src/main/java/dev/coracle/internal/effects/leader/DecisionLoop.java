@@ -23,7 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +44,7 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
             Closure closure,
             Limits limits,
             EffectReport report,
-            IntSupplier requiredApplicationVersion,
+            Supplier<Version> requiredVersion,
             ApplierProbe probe) {}
 
     private final DecidingStateMachine<C, R> machine;
@@ -313,7 +313,12 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
 
         @Override
         public int requiredApplicationVersion() {
-            return conditions.requiredApplicationVersion.getAsInt();
+            return conditions.requiredVersion.get().application();
+        }
+
+        @Override
+        public int requiredLevel() {
+            return conditions.requiredVersion.get().level();
         }
 
         @Override
@@ -342,6 +347,7 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
         }
 
         @Override
+        @Deprecated
         public boolean isTimeForRisks() {
             return conditions.probe.isTimeForRisks(term, now.toEpochMilli());
         }

@@ -1,5 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
+import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.DecidingStateMachine.StoredWork;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Gap;
@@ -12,7 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Describes a group's pending effects: for the status, its warnings and the refusal of commands. Thread-safe, and never blocks. */
 public final class EffectReport {
@@ -31,7 +32,7 @@ public final class EffectReport {
     private final OutboxDispatcher dispatcher;
     private final Proposals proposals;
     private final Gaps gaps;
-    private final Supplier<StoredWork> storedWork;
+    private final @Nullable DecidingStateMachine<?, ?> machine;
     private final String group;
     private final long clusterId;
 
@@ -41,11 +42,11 @@ public final class EffectReport {
             OutboxDispatcher dispatcher,
             Proposals proposals,
             Gaps gaps,
-            Supplier<StoredWork> storedWork,
+            @Nullable DecidingStateMachine<?, ?> machine,
             String group,
             long clusterId) {
         this.gaps = gaps;
-        this.storedWork = storedWork;
+        this.machine = machine;
         this.group = group;
         this.state = state;
         this.limits = limits;
@@ -56,7 +57,7 @@ public final class EffectReport {
 
     public EffectsStatus status() {
         // Read first, so that work which becomes a backlog meanwhile is not missed.
-        StoredWork stored = storedWork.get();
+        StoredWork stored = storedWork();
         Origin origin = state.origin();
         EffectState.Counts counts = state.counts();
         List<EffectsStatus.Backlog> backlogs = state.pending().stream()
@@ -86,6 +87,10 @@ public final class EffectReport {
                 gaps(),
                 stored.parked(),
                 stored.waitingMessages());
+    }
+
+    private StoredWork storedWork() {
+        return machine == null ? StoredWork.NONE : machine.storedWork();
     }
 
     private Duration overdue(EffectState.Counts counts, StoredWork stored) {
@@ -142,7 +147,7 @@ public final class EffectReport {
                     + " have a gap since a restore, a recovery or a changed rule; `cluster effects` lists all gaps");
         }
         EffectState.Counts counts = state.counts();
-        StoredWork stored = storedWork.get();
+        StoredWork stored = storedWork();
         Duration overdue = overdue(counts, stored);
         if (overdue.compareTo(PATIENCE) > 0) {
             warnings.add("a timer has been due for "
@@ -153,9 +158,12 @@ public final class EffectReport {
                                     ? ", and waits until fewer events and messages are pending"
                                     : ""));
         }
+        if (machine != null) {
+            warnings.addAll(machine.warnings());
+        }
         if (stored.parked() > 0) {
-            warnings.add("timers or messages have failed, and are parked: " + stored.parked()
-                    + ". They are repeated with growing pauses; `coracle entities parked` lists them");
+            warnings.add("timers or messages have failed or are paused, and are parked: " + stored.parked()
+                    + ". Failed ones are retried with backoff; `coracle entities parked` lists them");
         }
         for (Limits.Part part : List.of(limits.backlog, limits.timers, limits.received)) {
             if (part.fill() >= WARNING_FILL) {

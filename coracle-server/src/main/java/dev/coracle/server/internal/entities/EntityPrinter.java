@@ -52,7 +52,10 @@ public record EntityPrinter(PrintWriter out, boolean isJson) {
                 + work.source());
         line("  command: " + work.command());
         line("  reason: " + work.reason());
-        line("  attempts: " + work.attempts() + " since " + work.since() + ", the next at " + work.nextAttempt());
+        line("  attempts: " + work.attempts() + " since " + work.since()
+                + (work.nextAttempt().equals(ParkedWork.WHEN_RESUMED)
+                        ? ", the next when its class is resumed"
+                        : ", the next at " + work.nextAttempt()));
         if (work.endedLeaders() > 0) {
             line("  leaders that ended while it ran: " + work.endedLeaders());
         }
