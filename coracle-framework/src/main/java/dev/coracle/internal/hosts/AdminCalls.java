@@ -17,7 +17,7 @@ import dev.coracle.node.Reply;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.concurrent.TimeUnit;
 
-/** Answers the calls about the life of groups. */
+/** Handles the calls that create, delete, repair, recover and restore groups. */
 record AdminCalls(long host, GroupAdmin admin, Clock clock) {
     private static final long MAX_NANOS = TimeUnit.HOURS.toNanos(1);
 

@@ -16,7 +16,10 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.Function;
 
-/** The handler of each kind of call that a host answers itself; the other kinds go to its root group. Filled before the port opens. */
+/**
+ * Dispatches incoming calls by kind to the host's own handlers, and all other kinds to its root group. The handlers are
+ * registered before the port opens.
+ */
 final class CallTable implements CallHandler {
     interface Handler {
         void handle(ByteReader request, Responder responder) throws MalformedException;
@@ -46,7 +49,7 @@ final class CallTable implements CallHandler {
                 GroupCalls.refuse(kind, e, responder);
             }
         } else if (from == RawNode.NONE && call.isClientAccessToState()) {
-            // Only hosts may reach the catalogue, whose commands create and drop replicas.
+            // Refuse clients: only hosts may access the catalogue, whose commands create and drop replicas.
             responder.refuse(Phrase.IS_HOST.words() + ", and the request names none of its groups. Use a HostClient");
         } else {
             root.handle(from, kind, request, responder);
@@ -63,7 +66,10 @@ final class CallTable implements CallHandler {
         return root.reservedRequestBytes();
     }
 
-    /** A reply that tells the caller whether a failed request may have taken effect. */
+    /**
+     * Returns a reply that sends the encoded result to the caller, or on failure tells it whether the request may have
+     * taken effect.
+     */
     static <T> Reply<T> answering(Responder responder, Function<T, byte[]> encoder) {
         return Replies.of(result -> responder.answer(encoder.apply(result)), failure -> {
             if (failure.certainty() == Failure.Certainty.UNKNOWN) {
@@ -74,7 +80,7 @@ final class CallTable implements CallHandler {
         });
     }
 
-    /** Like {@link #answering}, for a request without a result. */
+    /** Returns a reply like that of {@link #answering}, for a request that has no result. */
     static Reply<Done> confirming(Responder responder) {
         return answering(responder, done -> new byte[0]);
     }

@@ -8,17 +8,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a host's application has declared, in its order.
+ * The groups, shard sets and group types that the application has declared on a host's builder, in declaration order.
  *
- * @param types those for groups that are created at run time
+ * @param types the types that are registered for groups created at run time
  */
 public record Declarations(List<Declared> all, List<TypeSettings<?, ?, ?>> types) {
     public static final Declarations NONE = new Declarations(List.of(), List.of());
 
     /**
-     * One group, or one set of shards.
+     * The declaration of one group or one set of shards.
      *
-     * @param shards their number; 0 for a single group
+     * @param shards the number of shards, or 0 for a single group
      */
     public record Declared(String name, TypeSettings<?, ?, ?> type, int shards) {
         public List<String> groupNames() {
@@ -69,7 +69,7 @@ public record Declarations(List<Declared> all, List<TypeSettings<?, ?, ?>> types
         return declarations.mapToInt(each -> Math.max(1, each.shards())).sum();
     }
 
-    /** The declaration of a group or of a set of shards; null if there is none. */
+    /** Returns the declaration of the group or shard set with this name, or null if there is none. */
     public @Nullable Declared named(String name) {
         for (Declared each : all) {
             if (each.name().equals(name)) {
@@ -79,7 +79,10 @@ public record Declarations(List<Declared> all, List<TypeSettings<?, ?, ?>> types
         return null;
     }
 
-    /** The type with which this host runs a group; {@code given} if it has none of that name. */
+    /**
+     * Returns the type with which this host runs a group: the declared type, or else the registered type with the name
+     * of {@code given}, or else {@code given} itself.
+     */
     public TypeSettings<?, ?, ?> typeOf(String group, TypeSettings<?, ?, ?> given) {
         Declared declared = named(GroupNames.setOf(group));
         return declared != null
@@ -90,7 +93,7 @@ public record Declarations(List<Declared> all, List<TypeSettings<?, ?, ?>> types
                         .orElse(given);
     }
 
-    /** Lists the names for an error, such as {@code [orders, carts/0 to carts/63]}. */
+    /** Lists the declared names for error messages, such as {@code [orders, carts/0 to carts/63]}. */
     @Override
     public String toString() {
         return all.stream()

@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A host's declarations, checked against one machine of each. That machine serves the first start of its group. */
+/**
+ * A host's declarations, validated by creating one state machine for each. That state machine is reused for the first
+ * start of its group.
+ */
 final class DeclaredGroups implements KnownTypes {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -40,15 +43,19 @@ final class DeclaredGroups implements KnownTypes {
     private final Map<String, TypeSettings<?, ?, ?>> types = new TreeMap<>();
     private final Map<String, GroupTraits> traits = new TreeMap<>();
 
-    /** The settings that have each type's codecs, by the name of the type. */
+    /** Sample settings for each type, by type name, from which its codecs are checked. */
     private final Map<String, Settings<?, ?, ?>> samples = new TreeMap<>();
 
     private boolean hasEffects;
 
-    /** The types of which {@link #planFor} has warned. The root group's worker only. */
+    /** The missing types that {@link #planFor} has already warned about. Used only on the root group's worker. */
     private final Set<String> missingTypes = new HashSet<>();
 
-    /** @param newReplica creates a replica's settings from its type and its group's name */
+    /**
+     * Validates a host's declarations.
+     *
+     * @param newReplica creates a replica's settings from its type and its group's name
+     */
     DeclaredGroups(Declarations declarations, BiFunction<TypeSettings<?, ?, ?>, String, Settings<?, ?, ?>> newReplica) {
         this.declarations = declarations;
         this.newReplica = newReplica;
@@ -100,7 +107,7 @@ final class DeclaredGroups implements KnownTypes {
         return new GroupPlan(type, () -> newReplica.apply(type, group));
     }
 
-    /** The declarations as the catalogue takes them. */
+    /** Returns the declarations in the form in which the catalogue records them. */
     List<Declaration> entries() {
         return List.copyOf(entries);
     }
@@ -145,7 +152,7 @@ final class DeclaredGroups implements KnownTypes {
         return null;
     }
 
-    /** Why a declaration contradicts the catalogue; null if none does. */
+    /** Returns a description of how a declaration contradicts the catalogue, or null if none does. */
     @Nullable
     String conflict(CatalogueState state) {
         return entries.stream()
@@ -155,7 +162,10 @@ final class DeclaredGroups implements KnownTypes {
                 .orElse(null);
     }
 
-    /** Refuses codecs that would misread the directory, and returns each type's file by its name. Called once. */
+    /**
+     * Checks that no type's codecs would misread the data directory, and returns the schema files by type name. Called
+     * once.
+     */
     Map<String, ShapeFile> checkShapes(Disk disk, DataDirectory directory) throws StartException, StorageException {
         Map<String, ShapeFile> shapes = new TreeMap<>();
         for (Map.Entry<String, Settings<?, ?, ?>> sample : samples.entrySet()) {
@@ -163,7 +173,7 @@ final class DeclaredGroups implements KnownTypes {
             shape.check(sample.getValue());
             shapes.put(sample.getKey(), shape);
         }
-        // The samples would keep their machines for ever.
+        // Release the samples, which would otherwise keep their state machines in memory.
         samples.clear();
         return shapes;
     }

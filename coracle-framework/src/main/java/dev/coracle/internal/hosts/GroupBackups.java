@@ -20,7 +20,7 @@ import dev.coracle.node.text.Phrase;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.concurrent.TimeUnit;
 
-/** Sends the catalogue and the backups of a host's groups to clients. */
+/** Handles the calls with which clients read the catalogue and back up a host's groups. */
 record GroupBackups(
         NodeSlot root, Catalogue catalogue, ReplicaSet replicas, BackupSender sender, CutSender cuts, Clock clock) {
     private static final long MAX_READ_NANOS = TimeUnit.HOURS.toNanos(1);
@@ -42,7 +42,10 @@ record GroupBackups(
                 Replies.of(responder::answer, failure -> responder.refuse(failure.text())));
     }
 
-    /** Reads linearizably, or a backup could miss a group that has acknowledged writes. */
+    /**
+     * Sends the catalogue after a linearizable read. With a stale catalogue, a backup could miss a group that has
+     * acknowledged writes.
+     */
     private void sendCatalogue(ByteReader in, Responder responder) throws MalformedException {
         long leftNanos = in.int64("leftNanos");
         boolean hasEffects = replicas.hasEffects() || (in.hasMore() && replicas.hasUnknownTypes());

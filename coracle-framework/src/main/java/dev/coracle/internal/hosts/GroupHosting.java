@@ -55,7 +55,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Assembles what a host has beside its root group: the pools, the shared log and the replicas. Stops them in order. */
+/**
+ * Assembles the parts of a host other than its root group: the thread pools, the shared log and the replicas. Also
+ * stops them in order.
+ */
 final class GroupHosting implements Hosting {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -68,16 +71,16 @@ final class GroupHosting implements Hosting {
     private final HostStorage storage;
     private final World.Pools pools;
 
-    /** Completes when the replicas follow the catalogue. */
+    /** Completes once the replicas have been updated from the catalogue for the first time. */
     private final CompletableFuture<Done> following = new CompletableFuture<>();
 
-    /** Null until the root group is assembled. */
+    /** The host's parts, or null until the root group is assembled. */
     private volatile @Nullable Parts parts;
 
     /**
-     * What is assembled with the root group.
+     * The parts of a host that are assembled together with its root group.
      *
-     * @param joins whether the host was not a member when it started
+     * @param joins whether the host was not yet a member when it started
      */
     record Parts(
             GroupEngine<?, ?, ?> root,
@@ -118,7 +121,10 @@ final class GroupHosting implements Hosting {
                 pools.diskHelpers());
     }
 
-    /** The log's housekeeping may be the first to report a failed journal, and has to wrap the checked exception. */
+    /**
+     * Stops the host after a failure in a thread pool. Unwraps a {@link StorageException}, which the log's housekeeping
+     * has to wrap because it is checked.
+     */
     private void onPoolFailure(Throwable thrown) {
         Throwable cause =
                 thrown instanceof IllegalStateException && thrown.getCause() instanceof StorageException failed
@@ -127,7 +133,7 @@ final class GroupHosting implements Hosting {
         parts().resources().lifecycle.fail(cause);
     }
 
-    /** The world with the root group's threads. */
+    /** Returns a copy of the world that uses the root group's threads. */
     World rootWorld() {
         return new World(world.clock(), world.disk(), world.random(), pools.forGroup("root", true), world.networks());
     }
@@ -204,7 +210,7 @@ final class GroupHosting implements Hosting {
                 directory,
                 resources,
                 settings.startTimeoutNanos());
-        // Only the replay of the root group tells which hosts were lost.
+        // Wait until the root group's log is replayed, since only that shows which hosts were lost.
         var unused = following.thenRun(() -> resources.worker.execute(copies::watch));
         HostHealth health = new HostHealth(
                 root.node().id(),
@@ -276,7 +282,10 @@ final class GroupHosting implements Hosting {
         parts().health().watchStart(parts().root().status(), parts().resources().worker);
     }
 
-    /** No replica and no client acts on a state that contradicts a declaration: keys would reach the wrong shards. */
+    /**
+     * Updates the replicas to a catalogue state. Stops the host instead if the state contradicts a declaration, since
+     * keys would be routed to the wrong shards.
+     */
     private void follow(CatalogueState state) {
         Lifecycle lifecycle = parts().resources().lifecycle;
         String conflict = declared.conflict(state);

@@ -31,14 +31,17 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Answers the calls that locate groups, report on replicas, restart them and balance their leaders. Thread-safe. */
+/** Handles the calls that locate groups, report on replicas, restart replicas and balance leaders. Thread-safe. */
 final class HostCalls {
-    /** How long the groups that exist wait for the proof that other names in the same request do not. */
+    /**
+     * How long a lookup waits for a linearizable read of the catalogue, before it responds with the groups that this
+     * host knows.
+     */
     private static final long CONFIRM_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long MAX_BALANCE_NANOS = TimeUnit.HOURS.toNanos(1);
 
-    /** How long a status waits for the node of a replica. */
+    /** How long a status request waits for a replica's Raft node. */
     private static final long STATUS_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Supplier<CatalogueState> catalogue;
@@ -76,14 +79,15 @@ final class HostCalls {
     private void locate(List<String> names, Responder responder) {
         List<GroupLocations.Location> found = find(names);
         RaftNode node = root.get();
-        // A group that was created at run time may have been deleted since, and its name been used again.
+        // Skip the read only if all groups were found and declared. One created at run time may have been deleted and
+        // recreated.
         if (node == null
                 || (found.size() == names.size()
                         && found.stream().noneMatch(each -> each.row().created()))) {
             responder.answer(new GroupLocations(found, false).encode());
             return;
         }
-        // This host's catalogue may be behind.
+        // Read linearizably, because this host's catalogue may be stale.
         node.read(
                 clock.nanoTime() + CONFIRM_NANOS,
                 Replies.of(
@@ -92,12 +96,12 @@ final class HostCalls {
     }
 
     private GroupLocations confirmed(List<String> names) {
-        // In this order, since a group may be recorded between the two steps.
+        // Check before looking up, since a group may be recorded between the two steps.
         boolean complete = names.stream().noneMatch(this::awaitsRecord);
         return new GroupLocations(find(names), complete);
     }
 
-    /** Whether this host has declared a group that the catalogue does not have yet. */
+    /** Returns whether this host has declared a group that the catalogue has not recorded yet. */
     private boolean awaitsRecord(String name) {
         CatalogueState state = catalogue.get();
         ReplicaSlot slot = replicas.slot(name);

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** This host as the only source of a backup that it takes itself. */
+/** Makes the local host the only source of a consistent backup that it takes itself. */
 record OwnCutHost(PendingRequests requests, long id, CatalogueEditor editor, CutSender cuts) implements CutHosts {
     @Override
     public CatalogueState readCatalogue() throws IOException {

@@ -6,7 +6,7 @@ import dev.coracle.internal.hosts.root.Mover;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.status.PlacementCall;
 
-/** Answers the calls about the places of replicas. */
+/** Handles the calls that report replica placement and that start, cancel or pause moves. */
 record PlacementCalls(Mover mover, MoveRequests requests, HostSurvey survey) {
     void addTo(CallTable table) {
         table.on(

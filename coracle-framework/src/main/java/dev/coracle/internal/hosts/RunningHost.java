@@ -54,7 +54,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Starts a host with its groups, and serves the requests that concern more than one of them. Thread-safe. */
+/** Starts a host and its groups, and serves the requests that involve more than one group. Thread-safe. */
 public final class RunningHost {
     private final GroupEngine<?, ?, ?> root;
     private final MemberResources resources;
@@ -79,9 +79,9 @@ public final class RunningHost {
     /**
      * Starts a host.
      *
-     * @param settings those of the root group, with the skipped entries of all groups
+     * @param settings the root group's settings, including the skipped entries of all groups
      * @param newReplica creates a replica's settings from its type and its group's name
-     * @param onReplicaStarted gets each replica whose node has begun to run
+     * @param onReplicaStarted called with each replica whose Raft node has started
      */
     public static RunningHost start(
             Settings<CatalogueCommand, String, Catalogue> settings,
@@ -111,7 +111,7 @@ public final class RunningHost {
             started = true;
             return host;
         } catch (StartException e) {
-            // A contradiction in the catalogue stops the root group, which wraps it.
+            // Unwrap a contradiction with the catalogue, which the stopped root group has wrapped.
             throw e.getCause() instanceof StartException contradiction ? contradiction : e;
         } finally {
             if (host == null) {
@@ -122,7 +122,7 @@ public final class RunningHost {
         }
     }
 
-    /** Declares the groups, and waits for each step that does not depend on hosts that may be down. */
+    /** Declares the groups, and waits for those startup steps that do not depend on hosts that may be down. */
     private void startGroups(GroupHosting hosting, List<Declaration> declarations, long timeoutNanos)
             throws StartException, StorageException {
         CompletableFuture<String> declared = placement.declarers().declare(declarations);
@@ -132,7 +132,7 @@ public final class RunningHost {
             }
         });
         if (root.node().get() == null) {
-            // The other first hosts have not confirmed its id yet.
+            // Do not wait: the other initial hosts have not confirmed this host's ID yet.
             return;
         }
         await(hosting.following());
@@ -158,7 +158,7 @@ public final class RunningHost {
         NodeStart.requireRunning(resources.lifecycle);
     }
 
-    /** Completes after a delay, or earlier when the host stops. */
+    /** Returns a future that completes after a delay, or earlier if the host stops. */
     private CompletableFuture<Done> after(long delayNanos) {
         CompletableFuture<Done> due = new CompletableFuture<>();
         resources.timer.schedule(() -> due.complete(Done.DONE), delayNanos);
@@ -177,14 +177,14 @@ public final class RunningHost {
         return admin;
     }
 
-    /** Runs a request that has the request timeout. */
+    /** Runs a request with a deadline from the default request timeout, and returns its future. */
     public <T> CompletableFuture<T> request(BiConsumer<Long, Reply<T>> request) {
         Promise<T> promise = root.requests().newPromise();
         request.accept(resources.timing.requestDeadlineNanos(), root.requests().newRequest(promise, 0));
         return promise;
     }
 
-    /** Writes a backup of this host's replicas, which may have sent each other messages. */
+    /** Writes a backup of this host's replicas that is consistent for the messages between their groups. */
     public void backupAtOneMoment(CatalogueState catalogue, GroupSelection selection, OutputStream out)
             throws IOException, StorageException {
         new ConsistentBackup(
@@ -195,7 +195,7 @@ public final class RunningHost {
                 .write(out);
     }
 
-    /** Starts a replica again, and replies once it has restored its snapshot. */
+    /** Restarts a stopped replica, and replies once it has restored its snapshot. */
     public void restart(ReplicaSlot slot, Reply<Done> reply) {
         CompletableFuture<Optional<String>> outcome = slot.restart();
         var unused = CompletableFuture.anyOf(outcome, after(root.settings().startTimeoutNanos()))
@@ -212,7 +212,7 @@ public final class RunningHost {
                 });
     }
 
-    /** Replies once each replica that has not stopped knows a leader. Looks ten times a tick. */
+    /** Replies once every replica that has not stopped knows a leader. Checks ten times per tick. */
     public void awaitLeaders(long deadlineNanos, Reply<Done> reply) {
         Optional<String> missing = replicas.own().stream()
                 .map(GroupReports::whyLeaderless)
@@ -234,7 +234,9 @@ public final class RunningHost {
         }
     }
 
-    /** The status of some groups. Never fails, and works after the stop too. */
+    /**
+     * Collects and summarizes the status of the given groups. Never fails, and also works after the host has stopped.
+     */
     public <T> CompletableFuture<T> status(List<ReplicaSlot> slots, Function<List<GroupStatus>, T> summary) {
         Promise<T> promise = root.callbacks().newUnguardedPromise();
         var unused = reports.ask(slots, resources.timing.requestDeadlineNanos())
@@ -243,7 +245,7 @@ public final class RunningHost {
         return promise;
     }
 
-    /** Asks all hosts, and decides whether one of them may stop. */
+    /** Queries all hosts, and decides whether the given host can be stopped safely. */
     public CompletableFuture<StopCheck> canStop(long id) {
         Promise<StopCheck> promise = root.callbacks().newUnguardedPromise();
         Reply<StopCheck> reply = root.requests().newRequest(promise, 0);
@@ -255,7 +257,7 @@ public final class RunningHost {
         return promise;
     }
 
-    /** Leaves out the hosts that do not answer, and never fails. */
+    /** Returns the status of every host that responds. The future never fails. */
     public CompletableFuture<List<HostStatus>> statusOfAll() {
         Promise<List<HostStatus>> promise = root.callbacks().newUnguardedPromise();
         Duration timeout = Collections.min(List.of(root.requests().timeout(), StatusCall.TIMEOUT));
@@ -283,7 +285,7 @@ public final class RunningHost {
                         placement.catalogue()));
     }
 
-    /** Whether a declared group is not created until more hosts have its type. */
+    /** Returns whether a declared group is waiting to be created until more hosts have its type. */
     public boolean awaitsOtherHosts(ReplicaSlot slot) {
         return slot.row() == null && placement.declarers().othersLack(slot.type());
     }
@@ -293,7 +295,7 @@ public final class RunningHost {
                 placement.mover().status(placement.editor().bounded(deadlineNanos, reply)));
     }
 
-    /** Gives the number of leaders that have moved. */
+    /** Balances the group leaders over the hosts. The future completes with the number of leaders that moved. */
     public CompletableFuture<Integer> balanceLeaders() {
         Promise<Integer> promise = root.requests().newPromise();
         Reply<Integer> reply = root.requests().newRequest(promise, 0);
@@ -305,7 +307,7 @@ public final class RunningHost {
         return promise;
     }
 
-    /** Hands all leaderships over at once, stops the host, and waits until it is down. */
+    /** Hands over the leadership of all groups concurrently, stops the host, and waits until it is down. */
     public void close() {
         Waits.uninterruptibly(threads, CompletableFuture.allOf(root.leadership().handOver(), replicas.handOver()));
         resources.close("it was closed");

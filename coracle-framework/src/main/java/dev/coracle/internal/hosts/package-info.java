@@ -1,5 +1,5 @@
 /**
- * Assembling and starting a host with many groups, and dispatching the calls that concern more than one of them.
+ * Assembles and starts a host with many groups, and dispatches the calls that involve more than one group.
  *
  * <p>May use the API's values and interfaces, and the internal packages up to {@code hosts.admin} in the order of
  * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.

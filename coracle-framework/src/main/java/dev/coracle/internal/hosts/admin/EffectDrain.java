@@ -22,8 +22,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Lets the effects of groups leave before their deletion. The groups first refuse commands only, so that due timers fire and shards still
- * take each other's messages. Then they take nothing more, and what stays is what the deletion drops. Used once, on the root group's worker.
+ * Drains the pending effects of groups before they are deleted. The groups first refuse only commands, so that due
+ * timers still fire and shards still receive each other's messages. Then they refuse everything, and the deletion drops
+ * whatever remains. An instance is used once, on the root group's worker.
  */
 final class EffectDrain {
     private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -38,19 +39,24 @@ final class EffectDrain {
     private final LeaderRequests leaders;
     private final List<GroupRow> groups;
 
-    /** That of the whole deletion. */
+    /** The deadline of the whole deletion. */
     private final long deadlineNanos;
 
     private final Map<String, EffectsStatus> statuses = new TreeMap<>();
     private final Map<String, String> problems = new TreeMap<>();
 
-    /** The groups whose leaders refuse to close them, as those of level 7 do. They are only watched. */
+    /**
+     * The groups whose leaders refuse to close them, as leaders at format level 7 do. These groups are only monitored.
+     */
     private final Set<String> notClosed = new HashSet<>();
 
-    /** Whether effects have left a closed group that still has more. */
+    /** Whether a closed group has delivered some of a backlog that is not yet empty. */
     private boolean flows;
 
-    /** The topics and recipients that have taken a batch of any of the groups. Shards may wait for each other's batches. */
+    /**
+     * The topics and recipients that have accepted a batch from any of the groups. Shards may be waiting for each
+     * other's batches.
+     */
     private final Set<Target> working = new HashSet<>();
 
     EffectDrain(CatalogueEditor editor, LeaderRequests leaders, List<GroupRow> groups, long deadlineNanos) {
@@ -60,7 +66,10 @@ final class EffectDrain {
         this.deadlineNanos = deadlineNanos;
     }
 
-    /** Takes up to half of the time. Fails only if effects are still leaving then, so that a repetition loses none. */
+    /**
+     * Drains the effects for up to half of the remaining time, and then runs {@code next}. Fails instead if effects are
+     * still being delivered, so that the caller can retry without losing any.
+     */
     void run(Reply<?> reply, Runnable next) {
         long nowNanos = editor.timing().nanoTime();
         long waitNanos = Math.min((deadlineNanos - nowNanos) / 2, MAX_WAIT_NANOS);
@@ -86,7 +95,10 @@ final class EffectDrain {
                 }));
     }
 
-    /** A refused message is a command of its sender, and may have further effects. */
+    /**
+     * Waits until the effects have drained and all refused messages have been returned. A returned message is a command
+     * on its sender, and may have further effects.
+     */
     private void awaitEffectsAndReturns(long endNanos, long pauseNanos, Runnable next) {
         poll(
                 ControlTask.Action.REFUSE_COMMANDS,
@@ -117,7 +129,7 @@ final class EffectDrain {
     private void poll(ControlTask.Action step, long endNanos, long pauseNanos, Runnable next) {
         long nowNanos = editor.timing().nanoTime();
         int watched = notClosed.size();
-        // The last question needs time for its answer too.
+        // Leave time for the response to the last request.
         long answerNanos = nowNanos + Math.max(endNanos - nowNanos, (deadlineNanos - nowNanos) / 8);
         leaders.sendAll(groups.stream().map(group -> request(group, step)).toList(), answerNanos, () -> {
             if ((isWaiting(step) || notClosed.size() > watched)
@@ -174,7 +186,10 @@ final class EffectDrain {
         }
     }
 
-    /** A receiver that has finished no batch cannot be told from one that hangs, which must not prevent a deletion. */
+    /**
+     * Returns whether effects are still being delivered. A receiver that has completed no batch does not count: it may
+     * be hanging, which must not prevent a deletion.
+     */
     private boolean areLeaving() {
         return statuses.entrySet().stream()
                 .anyMatch(group -> group.getValue().backlogs().stream()
@@ -185,7 +200,7 @@ final class EffectDrain {
                                         && !EffectReport.hasFailed(backlog))));
     }
 
-    /** Whether anything is pending that can leave without an operator. */
+    /** Returns whether any pending effect can still be delivered without an operator's help. */
     private boolean isWaiting(ControlTask.Action step) {
         boolean isClosed = step == ControlTask.Action.CLOSE;
         return statuses.values().stream()
@@ -211,7 +226,10 @@ final class EffectDrain {
         return backlog.kind() == EffectsStatus.Kind.MESSAGES && statuses.containsKey(backlog.name());
     }
 
-    /** Notes the groups that have been replaced since, of which nothing is known. */
+    /**
+     * Records a problem for each group that was restored or recovered during the drain, since its effects are then
+     * unknown.
+     */
     void compareWith(CatalogueState state) {
         for (GroupRow group : groups) {
             GroupRow now = state.group(group.name());
@@ -221,7 +239,7 @@ final class EffectDrain {
         }
     }
 
-    /** Opens the groups again after the deletion was refused. */
+    /** Reopens the groups after the deletion was refused. */
     void undo(Runnable next) {
         ControlTask open = ControlTask.of(ControlTask.Action.OPEN, "", 0);
         leaders.sendAll(

@@ -11,9 +11,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a {@link GapSearch} on request, and by itself on the hosts' leader after a restore or a recovery, until no gap is left. */
+/**
+ * Runs a {@link GapSearch} on request. After a restore or a recovery, the root group's leader also runs it
+ * automatically until no gap is left.
+ */
 public final class GapFinder {
-    /** A second search finds what was still on its way during the first. */
+    /**
+     * The number of searches that must find nothing. The second one covers messages that were in flight during the
+     * first.
+     */
     private static final int CLEAN_SEARCHES = 2;
 
     private static final int MAX_PAUSE_ELECTION_TIMEOUTS = 16;
@@ -23,15 +29,15 @@ public final class GapFinder {
     private final BooleanSupplier hasEffects;
     private final BooleanSupplier leads;
 
-    /** Whether the hosts themselves stem from backups, which need not be of one moment. */
+    /** Whether the whole cluster was restored from backups, which may be from different points in time. */
     private final boolean allRestored;
 
-    // Confined to the root group's worker.
+    // Used only on the root group's worker.
     private @Nullable CatalogueState followed;
     private int searchesLeft;
     private int pause;
 
-    /** Counts the restores. A search or a pause from before the last one has no successor. */
+    /** Incremented at each restore, to end the chain of searches that an earlier restore started. */
     private long generation;
 
     GapFinder(
@@ -47,7 +53,7 @@ public final class GapFinder {
         this.allRestored = allRestored;
     }
 
-    /** Thread-safe. */
+    /** Searches for message gaps between all groups, and accepts them if {@code accepts} is true. Thread-safe. */
     public void find(boolean accepts, long deadlineNanos, Reply<GapReport> reply) {
         Reply<GapReport> bounded = editor.bounded(deadlineNanos, reply);
         long endNanos = deadlineNanos - (deadlineNanos - editor.timing().nanoTime()) / 10;
@@ -56,13 +62,20 @@ public final class GapFinder {
                 Replies.onDone(bounded, state -> search(state, accepts).run(accepts, endNanos, bounded::done)));
     }
 
-    /** @param ofAll whether to compare groups that were not restored too, between which a changed rule can leave a gap */
+    /**
+     * Creates a search over the given catalogue state.
+     *
+     * @param ofAll whether to also compare groups that were not restored, between which changed application code can
+     *     leave a gap
+     */
     private GapSearch search(CatalogueState state, boolean ofAll) {
         boolean sends = hasEffects.getAsBoolean();
         return new GapSearch(leaders, state, row -> sends && (ofAll || allRestored || row.isRestored()));
     }
 
-    /** Called on the root group's worker with each state that the host follows. */
+    /**
+     * Schedules searches if a group was newly restored. Called on the root group's worker with each catalogue state.
+     */
     public void onState(CatalogueState state) {
         CatalogueState before = Objects.requireNonNullElse(followed, CatalogueState.EMPTY);
         if ((followed == null && allRestored)
@@ -84,7 +97,10 @@ public final class GapFinder {
         pause = Math.min(2 * pause, MAX_PAUSE_ELECTION_TIMEOUTS);
     }
 
-    /** A gap is searched again and again, since its sender's next leader does not know it. */
+    /**
+     * Searches if this host leads the root group. The search repeats while a gap exists, because a new leader of the
+     * sender does not know about the gap.
+     */
     private void searchIfLeading(long own) {
         if (own != generation) {
             return;

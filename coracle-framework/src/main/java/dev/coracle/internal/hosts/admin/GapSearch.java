@@ -25,9 +25,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Finds the gaps in the messages between all groups, with one question to each. A restored sender may have forgotten a recipient, so
- * it could not ask that one by itself. The answers are of different moments, so each sender then checks its doubtful recipients, and reports
- * the gaps from then on. Used once, on the root group's worker.
+ * Finds gaps in the messages between groups, by asking every group for its delivery positions. A restored sender cannot
+ * do that itself, because it may have forgotten a recipient. The responses are from different moments, so each sender
+ * then verifies the suspected recipients, and reports the confirmed gaps from then on. An instance is used once, on the
+ * root group's worker.
  */
 final class GapSearch {
     private final LeaderRequests leaders;
@@ -83,7 +84,7 @@ final class GapSearch {
         positions.forEach((sender, known) -> {
             Set<String> others = new TreeSet<>(known.delivered().keySet());
             if (isRestored(sender) && !others.isEmpty()) {
-                // The status has the recipients that are gone.
+                // The sender's status lists the gaps to recipients that no longer exist.
                 requests.add(request(sender, ControlTask.of(ControlTask.Action.STATUS, "", 0), collect));
             }
             others.addAll(recipients.getOrDefault(known.identity(), Set.of()));
@@ -108,7 +109,9 @@ final class GapSearch {
         return isRestored.test(catalogue.require(group));
     }
 
-    /** Only the accepted gaps stay in the report. */
+    /**
+     * Returns the requests that accept the gaps found. Only the gaps that are accepted successfully stay in the report.
+     */
     private List<LeaderRequests.Request<EffectsStatus>> acceptances() {
         List<Gap> found = List.copyOf(gaps);
         gaps.clear();

@@ -11,7 +11,7 @@ import dev.coracle.internal.local.GroupContacts;
 import dev.coracle.internal.local.NodeSlot;
 import java.util.SplittableRandom;
 
-/** The parts of a host that serve requests about the life of groups. Each is thread-safe. */
+/** The components of a host that create, delete, repair, recover and restore groups. Each is thread-safe. */
 public record GroupAdmin(
         GroupCreator creator,
         GroupDeleter deleter,
@@ -22,10 +22,10 @@ public record GroupAdmin(
         SeedReceiver seeds,
         GapFinder gaps) {
     /**
-     * Assembles them.
+     * Creates the components.
      *
-     * @param diskWorker may block on the disk
-     * @param seed a random number
+     * @param diskWorker a worker that may block on disk I/O
+     * @param seed the seed of the random number generator
      */
     public static GroupAdmin of(
             NodeSlot root,
@@ -40,7 +40,7 @@ public record GroupAdmin(
             long seed) {
         long host = root.id();
         LeaderRequests leaders = new LeaderRequests(editor, replicas::routeTo);
-        // All that draw from it run on the root group's worker.
+        // No locking is needed: all users of this generator run on the root group's worker.
         SplittableRandom random = new SplittableRandom(seed);
         SurvivorCheck survivors = new SurvivorCheck(host, editor, replicas, files, diskWorker);
         return new GroupAdmin(

@@ -28,13 +28,21 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Creates groups. The requests that arrive during one round share the next, with one survey and one entry. */
+/**
+ * Creates groups at run time. Requests that arrive during one round are batched into the next, with one survey of the
+ * hosts and one log entry.
+ */
 public final class GroupCreator {
     private static final int MAX_WAITING = 2 * CatalogueState.MAX_GROUPS;
 
-    /** A request. It stops waiting for its name to become free at {@code patienceNanos}, in time to say why. */
+    /**
+     * A request to create a group. At {@code patienceNanos} it stops waiting for the name to become free, which leaves
+     * time to report the reason.
+     */
     private record Request(Declaration group, long patienceNanos, long deadlineNanos, Reply<Done> reply) {
-        /** A name that hosts declare as a set of shards stands for that set. */
+        /**
+         * Returns this request with the shard count that the hosts declare for its name, if they declare a shard set.
+         */
         Request asDeclared(Survey answers) {
             int shards = answers.declarers(group.name()).values().stream()
                     .mapToInt(Declaration::shards)
@@ -51,7 +59,7 @@ public final class GroupCreator {
     private final RandomGenerator random;
     private final AtomicInteger open = new AtomicInteger();
 
-    /** The requests for the next round. The root group's worker only, like {@link #busy}. */
+    /** The requests for the next round. Used only on the root group's worker, like {@link #busy}. */
     private final List<Request> waiting = new ArrayList<>();
 
     private boolean busy;
@@ -63,7 +71,7 @@ public final class GroupCreator {
         this.random = random;
     }
 
-    /** Succeeds when a group of this name and type takes commands. */
+    /** Creates a group unless it exists, and replies once a group with this name and type accepts commands. */
     public void create(String name, String type, long deadlineNanos, Reply<Done> reply) {
         Reply<Done> counted = editor.bounded(
                 deadlineNanos,
@@ -98,7 +106,10 @@ public final class GroupCreator {
         }
     }
 
-    /** The catalogue may be behind, but a group whose leader answers exists. In any other case the request needs the hosts' majority. */
+    /**
+     * Confirms that a group exists by contacting its leader, which works without a majority of the hosts. If that
+     * fails, submits the request as usual.
+     */
     private void askExisting(Request request, int shard) {
         List<GroupRow> rows = editor.state().all(request.group.name());
         boolean fits = shard < rows.size() && rows.get(shard).traits().conflict(request.group.traits()) == null;
@@ -181,10 +192,13 @@ public final class GroupCreator {
     }
 
     private final class Round {
-        /** Those that have not been refused. */
+        /** The requests of this round that have not been refused. */
         final List<Request> requests;
 
-        /** The first key of the last command. That may still take effect while no key has been given out. */
+        /**
+         * The first replica key of the last proposed command. That command may still take effect as long as the
+         * catalogue has assigned no further key.
+         */
         private long proposedKey;
 
         Round(List<Request> requests) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Deletes groups. Their hosts do the rest when they follow the catalogue. */
+/** Deletes groups from the catalogue. Each host then stops and drops its replicas when it sees the change. */
 public final class GroupDeleter {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -27,14 +27,20 @@ public final class GroupDeleter {
     private final LeaderRequests leaders;
     private final BooleanSupplier hasEffects;
 
-    /** @param hasEffects whether any group of these hosts may have effects */
+    /**
+     * Creates a deleter.
+     *
+     * @param hasEffects whether any group in this cluster may have effects
+     */
     GroupDeleter(CatalogueEditor editor, LeaderRequests leaders, BooleanSupplier hasEffects) {
         this.editor = editor;
         this.leaders = leaders;
         this.hasEffects = hasEffects;
     }
 
-    /** Lets the effects leave, and replies once the hosts that answer have stopped enough of its replicas. */
+    /**
+     * Drains a group's effects and deletes it. Replies once the reachable hosts have stopped enough of its replicas.
+     */
     public void delete(String name, long deadlineNanos, Reply<DeletionReport> reply) {
         Request request = new Request(name, deadlineNanos, editor.bounded(deadlineNanos, reply));
         if (hasEffects.getAsBoolean()) {
@@ -51,7 +57,10 @@ public final class GroupDeleter {
         private final Reply<DeletionReport> reply;
         private EffectDrain drain;
 
-        /** That of the group which was found first; 0 until then. A successor is not meant. */
+        /**
+         * The ID of the group that the name first resolved to, or 0 until then. A later group with the same name is not
+         * deleted.
+         */
         private long id;
 
         private List<Long> silent = List.of();
@@ -64,7 +73,7 @@ public final class GroupDeleter {
             patienceNanos = deadlineNanos - (deadlineNanos - editor.timing().nanoTime()) / 10;
         }
 
-        /** Closes no group that may not be deleted. */
+        /** Checks that the deletion is allowed, and only then closes the groups and drains their effects. */
         void checkAndDrain() {
             editor.change(
                     deadlineNanos,
@@ -102,7 +111,10 @@ public final class GroupDeleter {
             }
         }
 
-        /** A repetition may find no group, so this is the last chance to tell the caller what is dropped. */
+        /**
+         * Fails with an unknown outcome, and lists the effects that would be dropped. A retry may find the group gone,
+         * so this is the last chance to report them.
+         */
         private void failInDoubt(Failure.Kind kind, String text) {
             List<String> losses = drain.report(true).lines();
             reply.failed(Replies.failure(
@@ -141,7 +153,10 @@ public final class GroupDeleter {
             return new CatalogueCommand.Delete(name, id, first.created());
         }
 
-        /** Does not wait for silent hosts: a group without a majority must be deleted too. */
+        /**
+         * Waits until the hosts have stopped the group's replicas. Skips unreachable hosts, so that a group without a
+         * majority can be deleted too.
+         */
         void awaitStops(long delayNanos) {
             List<Long> awaited = editor.state().deletions().awaited(name);
             if (silent.containsAll(awaited)) {

@@ -35,11 +35,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes a group that has lost its majority anew from its best surviving replica. */
+/** Recreates a group that has lost its majority from its most up-to-date surviving replica. */
 public final class GroupRecoverer {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** More terms than a survivor can begin between its answer and its stop. */
+    /** A safety margin that exceeds the number of terms that a survivor can start between its response and its stop. */
     private static final long TERM_MARGIN = 1000;
 
     private final long host;
@@ -64,7 +64,7 @@ public final class GroupRecoverer {
         this.random = random;
     }
 
-    /** Replies with the plan, which is carried out unless this is a dry run. */
+    /** Plans the recovery of a group, carries it out unless this is a dry run, and replies with the plan. */
     public void recover(String group, boolean dryRun, long deadlineNanos, Reply<RecoveryCall> caller) {
         Reply<RecoveryCall> reply = editor.bounded(deadlineNanos, caller);
         long leftNanos = deadlineNanos - editor.timing().nanoTime();
@@ -87,10 +87,10 @@ public final class GroupRecoverer {
         private final String group;
         private final boolean dryRun;
 
-        /** By host. Those that have not answered are missing. */
+        /** The replica facts by host ID, for the hosts that have responded. */
         private final Map<Long, ReplicaFacts> facts = new ConcurrentSkipListMap<>();
 
-        /** Null until there is a plan. */
+        /** The recovery plan, or null until it is made. */
         private @Nullable RecoveryCall plan;
 
         private long clusterId;
@@ -121,7 +121,7 @@ public final class GroupRecoverer {
             if (plan != null && row.clusterId() == clusterId) {
                 return null;
             }
-            // A host whose catalogue is behind speaks of another replica.
+            // Ignore hosts with a stale catalogue, whose facts describe another replica.
             facts.values().removeIf(told -> told.clusterId() != row.clusterId());
             facts.keySet().retainAll(row.hosts());
             List<Long> lost = row.hosts().stream()
@@ -171,7 +171,10 @@ public final class GroupRecoverer {
                                             + ". Start those, or restore the group from a backup. Without either, `cluster recover-group --empty` makes it anew"));
         }
 
-        /** A silent replica counts as a voter whatever the survivor knows, which may be out of date. */
+        /**
+         * Refuses the recovery if the remaining replicas may still form a majority. An unreachable replica always
+         * counts as a voter, since the survivor's configuration may be stale.
+         */
         private void requireNoMajority(GroupRow row, ReplicaFacts best, List<Long> lost, List<Long> silent) {
             List<Long> voters = best.voters().isEmpty() ? row.staying() : best.voters();
             List<Long> alive = row.replicas().stream()
@@ -189,7 +192,10 @@ public final class GroupRecoverer {
             }
         }
 
-        /** A group that loses most of its earlier voters in the middle of a move cannot go on, however many of the new ones run. */
+        /**
+         * Returns whether no surviving replica can reach a majority. That happens if most of the old voters are lost in
+         * the middle of a move, however many new ones run.
+         */
         private boolean allLackMajority(GroupRow row, List<Long> lost) {
             List<Long> sound = row.replicas().stream()
                     .filter(replica -> !lost.contains(replica.host()))

@@ -15,17 +15,25 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Sends tasks from this host to the leaders of many groups, a few at a time. Confined to the root group's worker. */
+/**
+ * Sends tasks from this host to the leaders of many groups, with limited concurrency. Used only on the root group's
+ * worker.
+ */
 record LeaderRequests(CatalogueEditor editor, Function<GroupRow, @Nullable Route> routes) {
     private static final int MAX_OPEN = 64;
 
-    /** A group without a leader must leave the others their time. */
+    /**
+     * The time limit of one task in election timeouts, so that a leaderless group does not use up the time of the
+     * others.
+     */
     private static final int MAX_ELECTION_TIMEOUTS = 5;
 
-    /** One task, and who gets its outcome on the worker. */
+    /** A task for a group's leader, with the callbacks that receive its outcome on the worker. */
     record Request<T>(GroupRow group, LeaderTask<T> task, Consumer<T> onAnswer, Consumer<Failure> onFailure) {}
 
-    /** Runs {@code next} when all have ended, which they do by the deadline. */
+    /**
+     * Sends all requests, and runs {@code next} when they have all completed, which is by the deadline at the latest.
+     */
     <T> void sendAll(List<Request<T>> requests, long deadlineNanos, Runnable next) {
         Iterator<Request<T>> waiting = requests.iterator();
         int chains = Math.max(1, Math.min(MAX_OPEN, requests.size()));
@@ -70,7 +78,7 @@ record LeaderRequests(CatalogueEditor editor, Function<GroupRow, @Nullable Route
             new Attempt<>(route, request.task, deadlineNanos, reply).begin();
         } else if (editor.state().group(request.group.name()) != null
                 && deadlineNanos - editor.timing().nanoTime() > 0) {
-            // The host has not acted on the group's creation yet.
+            // Retry shortly: this host has not processed the group's creation yet.
             editor.schedule(
                     () -> send(request, deadlineNanos, reply), editor.timing().tickNanos() / 10);
         } else {
@@ -78,7 +86,7 @@ record LeaderRequests(CatalogueEditor editor, Function<GroupRow, @Nullable Route
         }
     }
 
-    /** The time at which a part of what is left until a deadline has passed. */
+    /** Returns the time at which {@code 1/divisor} of the time remaining until the deadline will have passed. */
     long partOf(long deadlineNanos, int divisor) {
         long nowNanos = editor.timing().nanoTime();
         return nowNanos + (deadlineNanos - nowNanos) / divisor;

@@ -8,7 +8,10 @@ import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.hosts.planner.Survey;
 import dev.coracle.internal.hosts.replicas.KnownTypes;
 
-/** The checks that creations and restores share. Each throws an {@link IllegalArgumentException} with the reason. */
+/**
+ * The precondition checks for creating or restoring a group. A failed check throws an {@link IllegalArgumentException}
+ * with the reason.
+ */
 final class NewGroups {
     private NewGroups() {}
 
@@ -21,7 +24,10 @@ final class NewGroups {
         return traits;
     }
 
-    /** A host stops at a group that contradicts its declaration. */
+    /**
+     * Checks that a new group matches the catalogue and every host's declarations. A host would stop if a group
+     * contradicted its declaration.
+     */
     static void requireAgreement(Declaration wanted, CatalogueState state, Survey answers) {
         String conflict = state.conflict(wanted);
         if (conflict != null) {

@@ -17,8 +17,9 @@ import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has this host's stopped replica replaced by a fresh copy. Its group removes it, which proves that the others have all that was
- * committed. The catalogue then forgets it as it does any removed member, and the group gets a new one.
+ * Replaces this host's stopped replica with a fresh copy. The group first removes the replica, which proves that the
+ * other replicas have all committed entries. The catalogue then forgets it like any removed member, and the group gets
+ * a new replica.
  */
 public final class ReplicaRepair {
     private final long host;
@@ -31,7 +32,7 @@ public final class ReplicaRepair {
         this.replicas = replicas;
     }
 
-    /** Succeeds when the catalogue has forgotten the replica. */
+    /** Removes this host's replica from its group, and replies once the catalogue has forgotten the replica. */
     public void repair(String group, long deadlineNanos, Reply<Done> caller) {
         Reply<Done> reply = editor.bounded(deadlineNanos, caller);
         long leftNanos = deadlineNanos - editor.timing().nanoTime();

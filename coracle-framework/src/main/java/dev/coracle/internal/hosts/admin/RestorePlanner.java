@@ -27,7 +27,10 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses the hosts of groups that are restored into a running cluster, and makes the groups take effect at the end. */
+/**
+ * Chooses the hosts for groups that are restored into a running cluster, and activates the groups once their logs are
+ * written.
+ */
 public final class RestorePlanner {
     private final CatalogueEditor editor;
     private final KnownTypes types;
@@ -39,7 +42,9 @@ public final class RestorePlanner {
         this.random = random;
     }
 
-    /** Reserves the keys. The reply declares all names, with the traits of this host's types. */
+    /**
+     * Plans a restore and reserves its replica keys. The plan declares all names, with the traits of this host's types.
+     */
     public void plan(RestoreStep.Request request, long deadlineNanos, Reply<Found> caller) {
         Reply<Found> reply = editor.bounded(deadlineNanos, caller);
         AtomicReference<@Nullable Found> plan = new AtomicReference<>();
@@ -81,7 +86,8 @@ public final class RestorePlanner {
                 long host = planner.placeNow(group, declared.traits().type(), replicas)
                         .assignment()
                         .leader();
-                // A key is above the additions of every group, since each of those has taken one.
+                // The key makes a new member ID: it exceeds every group's count of additions, since each addition took
+                // a key.
                 long key = state.nextKey() + foundings.size();
                 foundings.put(
                         group,
@@ -120,7 +126,10 @@ public final class RestorePlanner {
                 .forEach(row -> requireReachable(row, answers));
     }
 
-    /** The replicas that cannot hear of their replacement must not be able to go on. */
+    /**
+     * Checks that the group's unreachable replicas, which cannot learn that they are replaced, are too few to keep the
+     * old group running.
+     */
     private static void requireReachable(GroupRow row, Survey answers) {
         List<Long> silent =
                 row.hosts().stream().filter(answers.silent()::contains).toList();
@@ -130,7 +139,7 @@ public final class RestorePlanner {
         }
     }
 
-    /** Carries out a plan whose logs have been written. */
+    /** Records the restored groups in the catalogue, after their logs have been written. */
     public void commit(Found plan, long deadlineNanos, Reply<Done> caller) {
         Reply<Done> reply = editor.bounded(deadlineNanos, caller);
         editor.change(

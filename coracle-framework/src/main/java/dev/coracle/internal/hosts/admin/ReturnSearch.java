@@ -14,13 +14,16 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Finds the refused messages of a group or a set that its recipients have not returned yet. Used once, on the root group's worker. */
+/**
+ * Finds the messages of a group or shard set that recipients have refused but not yet returned. An instance is used
+ * once, on the root group's worker.
+ */
 final class ReturnSearch {
     private final LeaderRequests leaders;
     private final CatalogueState catalogue;
     private final Set<String> recipients = new TreeSet<>();
 
-    /** By recipient, without those that have none. */
+    /** The number of unreturned messages, for each recipient that has any. */
     final Map<String, Long> pending = new TreeMap<>();
 
     final Set<String> silent = new TreeSet<>();
@@ -30,7 +33,11 @@ final class ReturnSearch {
         this.catalogue = catalogue;
     }
 
-    /** @param senders shards of one set, or a single group */
+    /**
+     * Asks the senders for their recipients and the recipients for their counts, and then runs {@code next}.
+     *
+     * @param senders the shards of one set, or a single group
+     */
     void run(List<GroupRow> senders, long deadlineNanos, Runnable next) {
         leaders.sendAll(
                 senders.stream()
@@ -64,7 +71,10 @@ final class ReturnSearch {
         return new LeaderRequests.Request<>(group, task, onAnswer, failure -> silent.add(group.name()));
     }
 
-    /** Empty if no return is lost with the senders. */
+    /**
+     * Describes the returned messages that would be lost if the senders were deleted, or returns the empty string if
+     * there are none.
+     */
     String describeLoss() {
         List<String> parts = new ArrayList<>();
         pending.forEach(

@@ -36,16 +36,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the logs that a client restores to this host, under keys that the catalogue has reserved. No replica uses them until the
- * catalogue lists them. The next start drops those that it does not list, and so does a long silence of the client.
+ * Writes the logs that a client sends to this host during a restore, under replica keys that the catalogue has
+ * reserved. No replica uses a log until the catalogue lists it. An unlisted log is dropped at the next start, or if the
+ * client stops renewing it.
  */
 public final class SeedReceiver {
     private static final long LEASE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-    /** How long a piece waits for the log's housekeeping. */
+    /** How long a chunk waits for the log's housekeeping to free space. */
     private static final long ROOM_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** A log that is being written, or waits for the catalogue. */
+    /** A restored log that is being written, or is waiting to be listed in the catalogue. */
     private static final class Stage {
         final LogStore log;
         final AgreedDigests agreed = new AgreedDigests();
@@ -72,10 +73,10 @@ public final class SeedReceiver {
     private final HostFiles files;
     private final World.Worker worker;
 
-    /** By key. The worker only, like {@link #used}. */
+    /** The logs in progress, by replica key. Used only on the worker, like {@link #used}. */
     private final Map<Long, Stage> stages = new TreeMap<>();
 
-    /** The keys of this run's stages, none of which may be opened again. */
+    /** The replica keys that have been opened since this host started. None may be opened again. */
     private final Set<Long> used = new HashSet<>();
 
     SeedReceiver(long host, CatalogueEditor editor, ReplicaSet replicas, HostFiles files, World.Worker worker) {
@@ -86,7 +87,7 @@ public final class SeedReceiver {
         this.worker = worker;
     }
 
-    /** Serves a step that concerns this host's files. */
+    /** Handles a restore step that involves this host's files. */
     public void handle(RestoreStep step, ByteReader in, Reply<Done> reply) throws MalformedException {
         if (step == RestoreStep.AWAIT) {
             await(in.text("group"), in.int64("clusterId"), reply);
@@ -164,7 +165,7 @@ public final class SeedReceiver {
             case ENTRIES -> {
                 while (in.hasMore()) {
                     Entry entry = EtcdCodec.INSTANCE.entries().decode(in.bytes("entry"));
-                    // Committed, so that housekeeping can move it out of memory.
+                    // Mark the entry as committed, so that housekeeping can evict it from memory.
                     stage.log.append(
                             0, new HardState(entry.term(), 0, entry.index()), List.of(stage.agreed.take(entry)));
                 }
@@ -186,7 +187,7 @@ public final class SeedReceiver {
         }
     }
 
-    /** Forgets a stage, and drops its files unless a replica has them. */
+    /** Ends the restore of one log, and deletes its files unless the catalogue lists a replica with its key. */
     private void end(long key) {
         Stage stage = stages.remove(key);
         if (stage != null && !isListed(key)) {
@@ -209,7 +210,7 @@ public final class SeedReceiver {
                 reply.failed(Replies.refused("it has been deleted or replaced again"));
                 return;
             }
-            // Without a replica here, the group has been moved on already.
+            // If this host has no replica, the group has already been moved elsewhere, which counts as success.
             var unused = slot.whenStarted()
                     .thenRun(() -> Optional.ofNullable(slot.status().whyStopped())
                             .ifPresentOrElse(

@@ -17,18 +17,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells a recovery or a restore about this host's replicas. For a recovery it reads their files first, since that drops all other copies before the survivor
- * starts. Thread-safe.
+ * Reports on this host's replicas for a recovery or a restore. For a recovery it first verifies their files, since the
+ * recovery drops all other copies before the survivor starts. Thread-safe.
  */
 public final class SurvivorCheck {
-    /** How long a result serves repeated requests. */
+    /** How long the result of a verification is cached for repeated requests. */
     private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-    /** The recovery would keep those entries, and report them as lost. */
+    /**
+     * The reason to delay a recovery while entries are unwritten. The recovery would keep those entries, but report
+     * them as lost.
+     */
     private static final String STILL_WRITING =
             "has entries that its disk has not written yet. Repeat the request in a while";
 
-    /** The files of a replica at one moment. */
+    /** Identifies the contents of a replica's files, by its key and its last log entry. */
     private record Subject(long key, EntryId last) {}
 
     private record Reading(Subject subject, CompletableFuture<Optional<String>> damage) {}
@@ -39,7 +42,7 @@ public final class SurvivorCheck {
     private final HostFiles files;
     private final World.Worker diskWorker;
 
-    /** The latest of each group. */
+    /** The latest verification of each group's replica, by group name. */
     private final Map<String, Reading> checks = new ConcurrentHashMap<>();
 
     SurvivorCheck(long host, CatalogueEditor editor, ReplicaSet replicas, HostFiles files, World.Worker diskWorker) {
@@ -50,7 +53,10 @@ public final class SurvivorCheck {
         this.diskWorker = diskWorker;
     }
 
-    /** Completes after {@code waitNanos} at the latest. The check then goes on, for the next request. */
+    /**
+     * Verifies this host's replica of a group, and returns its facts within {@code waitNanos}. An unfinished
+     * verification continues, for use by the next request.
+     */
     public CompletableFuture<ReplicaFacts> factsOf(String group, long waitNanos) {
         ReplicaSlot slot = replicas.slot(group);
         ReplicaFacts facts = slot == null ? ReplicaFacts.NONE : slot.facts();
@@ -72,7 +78,7 @@ public final class SurvivorCheck {
                                                     + ". Nothing was changed. Mend the files of a replica, or restart this one, so that it counts as lost"))
                             .orElse(isWriting ? facts.withDoubt(STILL_WRITING) : facts))
                     && damage.isPresent()) {
-                // The operator may mend it now.
+                // Do not cache the damage, since the operator may now repair the files.
                 checks.remove(group, check);
             }
         });
@@ -83,7 +89,10 @@ public final class SurvivorCheck {
         return answer;
     }
 
-    /** The reply to {@code RestoreStep.TERMS}. */
+    /**
+     * Returns the response to {@code RestoreStep.TERMS}: this host's wall-clock time and the highest term of each of
+     * its replicas.
+     */
     public byte[] terms() {
         return new ByteWriter()
                 .int64(editor.timing().clock().timeMillis())

@@ -1,4 +1,4 @@
-/** Creates, deletes, repairs, recovers and restores groups on request, on whichever host is asked. */
+/** Creates, deletes, repairs, recovers and restores groups. The host that receives a request carries it out. */
 @NullMarked
 package dev.coracle.internal.hosts.admin;
 

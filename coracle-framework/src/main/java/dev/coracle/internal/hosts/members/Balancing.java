@@ -15,18 +15,24 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Joins the outcomes of groups and other hosts into the reply to one request to balance the leaders. Thread-safe. */
+/**
+ * Combines the results from local groups and other hosts into the reply to one request to balance leaders. Thread-safe.
+ */
 public final class Balancing {
     private final int parts;
     private final Reply<Integer> reply;
 
-    // Guarded by this, until all parts have ended.
+    // Guarded by this until all parts have finished.
     private int ended;
     private int moved;
     private int failed;
     private @Nullable String firstFailure;
 
-    /** @param parts how many groups and hosts will be asked */
+    /**
+     * Creates an empty result.
+     *
+     * @param parts the number of groups and hosts whose results are expected
+     */
     public Balancing(int parts, Reply<Integer> reply) {
         this.parts = parts;
         this.reply = reply;
@@ -45,7 +51,10 @@ public final class Balancing {
         }
     }
 
-    /** Has another host balance the assigned groups that it leads. One that is down leads none. */
+    /**
+     * Asks another host to balance the assigned groups that it leads. An unreachable host is not an error, since it
+     * leads none.
+     */
     public void ask(GroupContext root, long host, long leftNanos) {
         String address = Objects.requireNonNullElse(root.contacts().addressOf(host), "");
         long nanos = Attempt.forwardedTimeout(leftNanos);

@@ -20,14 +20,17 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 
-/** Tells the catalogue which replicas their groups have removed, which moves are complete, and which replicas of deleted groups have stopped. One command at a time carries the reports of all groups. */
+/**
+ * Reports removed replicas, completed moves, and stopped replicas of deleted groups to the catalogue. It batches the
+ * reports of all groups, with one command in flight at a time.
+ */
 public final class ChangeReports {
     private final Route root;
     private final World.Worker worker;
     private final Timing timing;
 
-    // The reports that are not known to be committed: of groups on every voter, and of assigned ones. Worker only, like
-    // sending.
+    // The uncommitted reports: keys for groups that run on every voter, reports for assigned groups. Used only on the
+    // worker.
     private final Set<Long> keys = new TreeSet<>();
     private final Set<Settle.Report> reports = new LinkedHashSet<>();
     private final Set<Dropped.Stop> drops = new LinkedHashSet<>();
@@ -40,7 +43,10 @@ public final class ChangeReports {
         this.timing = timing;
     }
 
-    /** Reports what a leader has found done, and retries until that is committed. Thread-safe. */
+    /**
+     * Reports the removals and the move that a leader's plan shows as complete, and retries until the report is
+     * committed. Thread-safe.
+     */
     void add(GroupRow row, MemberPlan plan) {
         if (plan.removedKeys().isEmpty() && !plan.hasArrived()) {
             return;
@@ -63,7 +69,9 @@ public final class ChangeReports {
         });
     }
 
-    /** Thread-safe. */
+    /**
+     * Reports that a replica of a deleted group has stopped, and retries until the report is committed. Thread-safe.
+     */
     public void add(Dropped.Stop drop) {
         worker.execute(() -> {
             drops.add(drop);

@@ -23,7 +23,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The membership protocol of a hosted replica, which follows its group's row in the catalogue. It acts only on events. */
+/**
+ * The membership protocol of a hosted replica, which keeps the group's members in line with its row in the catalogue.
+ * It reacts to events and does not poll.
+ */
 public final class HostedMembership implements MembershipProtocol {
     private final NodeSlot node;
     private final Replica<?, ?> replica;
@@ -62,8 +65,8 @@ public final class HostedMembership implements MembershipProtocol {
     }
 
     /**
-     * Lets a first member write the first entries if its log is empty. A replica that was placed later has another id, even on
-     * a first member's host, and waits for the leader's log.
+     * Configures the Raft node. An initial member bootstraps the group if its log is empty. A replica that was placed
+     * later has a different ID, even on the same host, and waits for the leader's log.
      */
     @Override
     public void configure(NodeConfig.Builder config) {
@@ -78,7 +81,7 @@ public final class HostedMembership implements MembershipProtocol {
                 .heartbeatNotes(new HashCheck(replica.hash(), node::id, replica::membership, replica.log()).sparse());
     }
 
-    /** Called once the node runs. */
+    /** Starts the protocol once the Raft node is running. The preferred leader of a new group begins to campaign. */
     public void start() {
         if (row.firstMembers().contains(node.id()) && row.leaderOrder().indexOf(node.id()) == 0) {
             worker.execute(() -> claim.campaign(Objects.requireNonNull(node.get())));
@@ -86,14 +89,14 @@ public final class HostedMembership implements MembershipProtocol {
         worker.execute(this::check);
     }
 
-    /** Completes when this replica votes. */
+    /** Returns a future that completes when this replica is a voter. */
     public CompletableFuture<Done> promoted() {
         return promotion.promoted();
     }
 
     @Override
     public List<String> warnings() {
-        // The target of a move is a learner for a while, which needs no warning.
+        // Do not warn about the target of a move, which is expected to be a learner for a while.
         boolean isExpected = row.target() == ReplicaRow.hostOf(node.id()) && !promotion.isOverdue();
         List<String> waiting = row.staying().contains(node.id()) && !isExpected ? promotion.warnings() : List.of();
         return Stream.concat(waiting.stream(), changer.warnings().stream()).toList();
@@ -110,7 +113,7 @@ public final class HostedMembership implements MembershipProtocol {
         worker.execute(this::check);
     }
 
-    /** Called on the root group's worker with each state of the catalogue. */
+    /** Takes the group's current row. Called on the root group's worker with each catalogue state. */
     public void onRow(GroupRow current) {
         if (!current.equals(row)) {
             row = current;
@@ -135,7 +138,10 @@ public final class HostedMembership implements MembershipProtocol {
         return node.leader() == node.id();
     }
 
-    /** Moves the leadership to the member whose turn it is, or to the next that can take it. Replies whether it has moved. */
+    /**
+     * Transfers the leadership to the preferred member, or to the next one that can take it. Replies with whether the
+     * leadership moved.
+     */
     void balance(long deadlineNanos, Reply<Boolean> reply) {
         TaskContext local = context.get();
         if (local == null) {

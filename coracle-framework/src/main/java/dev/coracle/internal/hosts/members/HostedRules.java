@@ -16,7 +16,10 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The rules of the leader of a hosted group: the catalogue alone names its members, and the root group knows their addresses. */
+/**
+ * The membership rules for the leader of a hosted group. Only the catalogue decides its members, and the root group
+ * provides their addresses.
+ */
 public record HostedRules(Catalogue catalogue, String group, long clusterId) implements LeaderRules {
     private static final String NO_JOINERS =
             "the members of a hosted group follow its hosts; let a host join their cluster instead";
@@ -26,7 +29,10 @@ public record HostedRules(Catalogue catalogue, String group, long clusterId) imp
         reply.failed(Replies.refused(NO_JOINERS));
     }
 
-    /** Allows only promotions. A demotion that precedes a removal must not be undone. */
+    /**
+     * Refuses everything except the promotion of a member that the catalogue wants to keep. A demotion that precedes a
+     * removal must not be undone.
+     */
     @Override
     public @Nullable String additionRefusal(long id, String address, Membership members) {
         GroupRow row = catalogue.state().group(group);
@@ -40,14 +46,18 @@ public record HostedRules(Catalogue catalogue, String group, long clusterId) imp
                 : Ids.nameOf(id) + " is not among the members that the leader's catalogue wants for \"" + group + "\"";
     }
 
-    /** A row that lacks a voter is out of date, and may still want the replica that has yielded to that voter. */
+    /**
+     * Returns whether a row lists all voters. Otherwise it is stale, and may still want the replica that a missing
+     * voter has replaced.
+     */
     private static boolean listsAll(GroupRow row, List<Long> voters) {
         return row.replicas().stream().map(ReplicaRow::memberId).toList().containsAll(voters);
     }
 
     /**
-     * The source of a move, since a group with both source and target as voters would not survive the loss of their zone. Of
-     * several leaving voters, the one that is most likely lost. A group with fewer than three voters survives no loss anyway.
+     * Returns the voter to demote together with a promotion, or 0. That is the source of a move, since a group in which
+     * both source and target vote would not survive the loss of their zone. Among several leaving voters, the one most
+     * likely to be lost is chosen. A group with fewer than three voters survives no loss anyway, and demotes none.
      */
     @Override
     public long yieldingVoter(TaskContext local, ConfState current) {
@@ -67,7 +77,7 @@ public record HostedRules(Catalogue catalogue, String group, long clusterId) imp
                 .orElse(0L);
     }
 
-    /** A replica that has stopped must not delay the promotion of the one that is to take its place. */
+    /** Returns false, because a stopped replica must not delay the promotion of its replacement. */
     @Override
     public boolean waitsForSilentVoters() {
         return false;

@@ -13,21 +13,24 @@ import dev.coracle.raft.RoleName;
 import java.util.List;
 
 /**
- * Makes this replica the leader if it is its turn: once after its start, and once after each change of the group's hosts. Only
- * the replica that is to lead asks, so leadership never moves to one that has stopped. A leader that is elected or chosen later
- * stays. Runs on the replica's worker.
+ * Makes this replica the leader if it is the preferred one: once after it starts, and once after each change of the
+ * group's hosts. The preferred replica itself requests the transfer, so leadership never moves to a stopped replica. A
+ * leader that is elected or chosen afterward is left alone. Runs on the replica's worker.
  */
 final class LeaderClaim {
-    /** How many election timeouts a claim waits, so that a host that crashes at each start gets no leadership. */
+    /** The delay before a claim, in election timeouts, so that a host in a crash loop never becomes a leader. */
     private static final int SETTLE_TIMEOUTS = 2;
 
-    /** A replica that lags doubles that wait this often. */
+    /** How many times the delay doubles for a replica whose claims keep failing. */
     private static final int MAX_DOUBLINGS = 4;
 
-    /** How many transfers may fail. Each interrupts the group's commands. */
+    /** The maximum number of declined transfers. Each attempt interrupts the group's commands. */
     private static final int MAX_DECLINES = 3;
 
-    /** How many election timeouts the first leader of a new group waits for the other hosts to start their replicas. */
+    /**
+     * How long a new group's first leader keeps campaigning while the other hosts start their replicas, in election
+     * timeouts.
+     */
     private static final int CAMPAIGN_TIMEOUTS = 5;
 
     private final Route route;
@@ -36,12 +39,12 @@ final class LeaderClaim {
 
     private List<Long> order = List.of();
 
-    /** The transfers that may still be tried; 0 if there is no claim. */
+    /** The number of transfers that may still be attempted, or 0 if this replica has no claim. */
     private int triesLeft;
 
     private int failures;
 
-    /** Whether a try, or the wait before it, is under way. */
+    /** Whether an attempt, or the delay before it, is in progress. */
     private boolean busy;
 
     LeaderClaim(Route route, World.Worker worker, Timing timing) {
@@ -50,7 +53,10 @@ final class LeaderClaim {
         this.timing = timing;
     }
 
-    /** Campaigns in a new group until it has had an election. The others drop messages until their replicas run. */
+    /**
+     * Campaigns repeatedly until a new group has had an election, because the other hosts drop messages until their
+     * replicas run.
+     */
     void campaign(RaftNode node) {
         campaign(node, timing.nanoTime() + CAMPAIGN_TIMEOUTS * timing.electionNanos(), timing.tickNanos() / 8);
     }
@@ -67,7 +73,10 @@ final class LeaderClaim {
                 () -> campaign(node, endNanos, Math.min(2 * delayNanos, timing.tickNanos())), Math.max(1, delayNanos));
     }
 
-    /** Called when the order of leaders, the members or the leader may have changed. */
+    /**
+     * Schedules a claim if one is due. Called when the preferred leader order, the members or the leader may have
+     * changed.
+     */
     void check(TaskContext local, List<Long> currentOrder) {
         long id = local.node().id();
         if (!currentOrder.equals(order)) {
@@ -93,7 +102,7 @@ final class LeaderClaim {
 
     private void claim(TaskContext local, List<Long> settledOrder) {
         if (!settledOrder.equals(order)) {
-            // Wait again, until the claims that other hosts have made by the earlier order have ended.
+            // The order has changed. Wait again, so that other hosts' claims under the old order can finish.
             busy = false;
             check(local, order);
             return;
@@ -104,12 +113,12 @@ final class LeaderClaim {
             triesLeft = 0;
         }
         if (leader == RawNode.NONE || !mayClaim(local)) {
-            // The next leader, or the promotion, begins another wait.
+            // Stop here. The next leader change, or this replica's promotion, schedules another claim.
             busy = false;
             return;
         }
         if (local.commands().hasWrongClock()) {
-            // It would hand over again, so the claim waits until the clock is right.
+            // Retry later: a leader with a wrong clock would immediately hand over again.
             end(local, settledOrder, 0);
             return;
         }

@@ -14,15 +14,16 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Makes the first of some members the leader that votes and keeps up. The leader takes no commands during a transfer, so a member
- * must first prove that it applies the latest entries within half an election timeout. Any replica of the group can do this.
+ * Transfers the leadership to the first candidate that is a voter and keeps up. The leader accepts no commands during a
+ * transfer, so a candidate must first show that it applies the latest entries within half an election timeout. Any
+ * replica of the group can run this.
  *
- * @param candidates the members, the best first
- * @param reply gets whether the leadership has moved
+ * @param candidates the member IDs, in order of preference
+ * @param reply receives whether the leadership moved
  */
 record LeaderMove(TaskContext local, Route route, List<Long> candidates, long deadlineNanos, Reply<Boolean> reply) {
     void begin() {
-        // This read is this replica's own proof.
+        // If this replica is the only candidate, this read also shows that it keeps up.
         long readDeadlineNanos =
                 candidates.equals(List.of(local.node().id())) ? local.clock().nanoTime() + proofNanos() : deadlineNanos;
         local.node().read(readDeadlineNanos, Replies.onDone(reply, index -> consider(0, index)));
@@ -63,7 +64,10 @@ record LeaderMove(TaskContext local, Route route, List<Long> candidates, long de
         }
     }
 
-    /** A member declines if its disk is full or its state machine stalls. */
+    /**
+     * Requests the transfer, and runs {@code onDeclined} if the member declines because its disk is full or its state
+     * machine is stalled.
+     */
     private void transfer(long id, Runnable onDeclined) {
         Reply<Done> outcome = Replies.of(done -> reply.done(true), failure -> {
             if (failure.kind() == Failure.Kind.REFUSED_TRANSFER) {

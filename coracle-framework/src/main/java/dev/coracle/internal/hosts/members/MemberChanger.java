@@ -23,7 +23,10 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Carries out a group's {@link MemberPlan} while this replica leads, one change at a time. Runs on the replica's worker. */
+/**
+ * Carries out a group's {@link MemberPlan} while this replica is the leader, one membership change at a time. Runs on
+ * the replica's worker.
+ */
 final class MemberChanger {
     private final Supplier<GroupRow> row;
     private final ChangeReports reports;
@@ -33,13 +36,16 @@ final class MemberChanger {
     /** Whether this replica was the last known leader. */
     private boolean leading;
 
-    /** Whether a change, or the delay after its failure, is under way. Its end checks again. */
+    /** Whether a change, or the backoff after a failed one, is in progress. The plan is checked again afterward. */
     private boolean busy;
 
-    /** The failures in a row. They rotate the removals, since one may be possible only after another. */
+    /**
+     * The number of consecutive failures. It also selects which removal to try, since one may be possible only after
+     * another.
+     */
     private int failures;
 
-    /** Why the last change failed; null if none is left to make. */
+    /** The reason why the last change failed, or null if no change is left to make. */
     private volatile @Nullable String failure;
 
     MemberChanger(Supplier<GroupRow> row, ChangeReports reports, World.Worker worker, Timing timing) {
@@ -58,7 +64,10 @@ final class MemberChanger {
         leading = value;
     }
 
-    /** Called when the row, the members or the leader may have changed. */
+    /**
+     * Starts the next membership change if one is needed. Called when the row, the members or the leader may have
+     * changed.
+     */
     void check(TaskContext local) {
         if (busy) {
             return;
@@ -82,7 +91,10 @@ final class MemberChanger {
         local.withMembership(deadlineNanos, reply, members -> change(local, members, turn, deadlineNanos, reply));
     }
 
-    /** Plans again, since only now the leader is sure to have applied the changes of its predecessors. */
+    /**
+     * Makes one membership change. Plans again first, since only now has the leader certainly applied the changes of
+     * earlier leaders.
+     */
     private void change(TaskContext local, Membership members, int turn, long deadlineNanos, Reply<Done> reply) {
         GroupRow current = row.get();
         MemberPlan plan = MemberPlan.of(current, members, local.node().id());
@@ -91,7 +103,7 @@ final class MemberChanger {
         } else if (!plan.removals().isEmpty()) {
             long id = plan.removals().get(Math.floorMod(turn, plan.removals().size()));
             boolean votes = members.configuration().voters().contains(id);
-            // A learner may get another member's vote meanwhile, and must then stay.
+            // Make the removal conditional: a learner may be promoted in the meantime, and must then stay.
             RoleChangeTask removal = new RoleChangeTask(
                     List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, id)),
                     new RoleChangeTask.Expected(
@@ -108,7 +120,10 @@ final class MemberChanger {
         }
     }
 
-    /** Lets the target of a move prove that it keeps up. It may have failed since its promotion, and the source may be healthy. */
+    /**
+     * Runs {@code next} once the target of a move has shown that it keeps up. The target may have failed since its
+     * promotion, while the source is still healthy.
+     */
     private void afterProof(
             TaskContext local, @Nullable ReplicaRow target, long deadlineNanos, Reply<Done> reply, Runnable next) {
         if (target == null || target.memberId() == local.node().id()) {
@@ -132,7 +147,7 @@ final class MemberChanger {
 
     private void onFailure(TaskContext local, Failure reason) {
         failure = reason.text();
-        // The first failures are mostly collisions with a promotion.
+        // Start with a short backoff, since early failures are mostly conflicts with a promotion.
         long delayNanos = timing.tickNanos() << Math.min(failures++, 4);
         worker.schedule(() -> resume(local), delayNanos);
     }

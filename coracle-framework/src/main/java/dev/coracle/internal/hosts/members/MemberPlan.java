@@ -9,26 +9,27 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a group's leader has to do so that the members are those of the group's row. The row may be out of date, so a member that
- * it does not list is left alone.
+ * The membership changes that a group's leader must make to match the group's catalogue row. The row may be stale, so
+ * members that it does not list are left alone.
  *
- * @param additions the listed ids that the group has never had. They include leaving ones: only the removal of a member keeps a
- *     leader with an older row from adding it after the catalogue has forgotten it
- * @param removals the leaving members that may be removed now
- * @param removedKeys the keys of the listed replicas that the group has removed
- * @param hasArrived whether the target of a move votes, and no replica is left that could leave for it
+ * @param additions the listed member IDs that the group has never had. Leaving ones are included, because only a
+ *     recorded removal stops a leader with an older row from adding a member that the catalogue has forgotten.
+ * @param removals the leaving members that can be removed now
+ * @param removedKeys the keys of the listed replicas that the group has already removed
+ * @param hasArrived whether the target of a move is a voter, and no replica remains to be removed
  */
 record MemberPlan(List<Long> additions, List<Long> removals, List<Long> removedKeys, boolean hasArrived) {
     static MemberPlan of(GroupRow row, Membership members, long leader) {
         ConfState configuration = members.configuration();
         if (configuration.isJoint()) {
-            // Source and target are swapping their votes. The leader ends that by itself.
+            // Do nothing: source and target are swapping roles, and the leader leaves the joint configuration
+            // automatically.
             return new MemberPlan(List.of(), List.of(), List.of(), false);
         }
         List<Long> additions = new ArrayList<>();
         List<Long> removals = new ArrayList<>();
         List<Long> removedKeys = new ArrayList<>();
-        // A voter leaves only when its successors vote, so that the log is on no fewer disks than wanted.
+        // Remove a voter only when its successors vote, so that the log is never on fewer disks than required.
         boolean allVote = configuration.voters().containsAll(row.staying());
         Assignment assignment = row.assignment();
         boolean successorsVote = allVote && (assignment == null || row.staying().size() >= assignment.minVoters());
@@ -43,7 +44,7 @@ record MemberPlan(List<Long> additions, List<Long> removals, List<Long> removedK
                 removals.add(id);
             }
         }
-        // The leader goes last, since it has to hand over for that.
+        // Remove the leader last, since it has to hand over its leadership first.
         if (removals.remove(Long.valueOf(leader))) {
             removals.add(leader);
         }

@@ -6,9 +6,9 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 
 /**
- * A move of a group to a host that was undone.
+ * A replica move that failed and was undone.
  *
- * @param recent whether it must not be repeated yet. Afterwards, other hosts are merely preferred
+ * @param recent whether it is too early to retry the move; afterward, other hosts are merely preferred
  */
 public record FailedMove(long group, long host, String reason, boolean recent) {
     String describe() {

@@ -6,9 +6,11 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The moves that have failed, as all hosts together remember them. */
+/** The failed replica moves that all hosts have reported, indexed by group and by target host. */
 final class FailedMoves {
-    /** After so many recent failures, the fault is taken to be the host's, and no group tries it. */
+    /**
+     * The number of recent failures at which the target host is assumed to be at fault, and no group is moved there.
+     */
     private static final int MAX_PER_HOST = 3;
 
     private final Map<Long, List<FailedMove>> byGroup;
@@ -20,12 +22,15 @@ final class FailedMoves {
         recentByHost = all.stream().filter(FailedMove::recent).collect(Collectors.groupingBy(FailedMove::host));
     }
 
-    /** Oldest first. */
+    /** Returns a group's failed moves, oldest first. */
     List<FailedMove> of(GroupRow row) {
         return byGroup.getOrDefault(row.id(), List.of());
     }
 
-    /** 0 if a host has not failed for a group, and otherwise the higher, the later it has. */
+    /**
+     * Returns 0 if no move of the group to the host has failed, and otherwise a rank that is higher for a more recent
+     * failure.
+     */
     int rank(GroupRow row, long host) {
         return of(row).stream().map(FailedMove::host).toList().lastIndexOf(host) + 1;
     }
@@ -34,7 +39,7 @@ final class FailedMoves {
         return recentByHost.getOrDefault(host, List.of()).size() >= MAX_PER_HOST;
     }
 
-    /** The failure that keeps a group from a host for now; null if none does. */
+    /** Returns the recent failure that currently prevents moving a group to a host, or null if there is none. */
     @Nullable
     FailedMove barring(GroupRow row, long host) {
         List<FailedMove> recent = recentByHost.getOrDefault(host, List.of());

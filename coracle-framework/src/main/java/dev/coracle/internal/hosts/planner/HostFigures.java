@@ -11,12 +11,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The part of a {@link HostProfile} that hosts of release 4d560711 do not report.
+ * A host's capacity, replica sizes and move progress. Hosts of release 4d560711 do not report this part of a
+ * {@link HostProfile}.
  *
- * @param sizes of the replicas that run, by the id of the group
- * @param arrivals the replicas that are being moved there and do not vote yet, likewise
- * @param restoring the groups whose replicas have yet to read their snapshots after a start
- * @param awaitsVote whether the host has joined, and has not been promoted yet
+ * @param sizes the sizes of the running replicas, by group ID
+ * @param arrivals the replicas that are being moved to the host and do not vote yet, by group ID
+ * @param restoring the IDs of the groups whose replicas have not finished loading their snapshots after a start
+ * @param awaitsVote whether the host has joined but has not been promoted to a voter yet
  */
 public record HostFigures(
         HostRoom room,
@@ -28,10 +29,10 @@ public record HostFigures(
             new HostFigures(new HostRoom(0, 0, -1), Map.of(), Map.of(), Set.of(), false);
 
     /**
-     * A move as its target sees it.
+     * The progress of a replica move, as its target host sees it.
      *
-     * @param progress changes whenever the replica gets on
-     * @param failure the last one; empty if there was none
+     * @param progress a value that changes whenever the new replica makes progress
+     * @param failure the last failure, or the empty string if there was none
      */
     public record Arrival(long bytes, long progress, String failure, boolean givenUp) {}
 

@@ -11,17 +11,18 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What a host tells the planner about itself. Later versions may add bytes at the end.
+ * The information that a host reports about itself for placement planning. Later versions may append fields to its
+ * encoding.
  *
- * @param zone empty if it has none
- * @param leaderZone the zone in which it wants the leaders; empty for any
- * @param types the number of replicas of each type that it has, by the name of the type; 0 for one on every host
- * @param shortage why it has no room for a further replica; empty if it has
- * @param leading the ids of the groups that it leads
- * @param stopped the ids of the groups whose replicas have stopped there
- * @param declarations those of its builder
- * @param zones the zones of all hosts, as far as it knows them
- * @param failures the moves that it has undone, so that every host plans and reports alike
+ * @param zone the host's zone, or the empty string if it has none
+ * @param leaderZone the zone in which the host wants leaders to be, or the empty string for any
+ * @param types the replica count of each group type that the host has, by type name; 0 means a replica on every host
+ * @param shortage the reason why the host cannot take another replica, or the empty string if it can
+ * @param leading the IDs of the groups that the host leads
+ * @param stopped the IDs of the groups whose replicas on the host have stopped
+ * @param declarations the groups that the host's builder declares
+ * @param zones the zones of all hosts, as far as this host knows them
+ * @param failures the moves that the host has undone, shared so that all hosts plan and report consistently
  */
 public record HostProfile(
         long id,
@@ -35,7 +36,7 @@ public record HostProfile(
         HostFigures figures,
         Map<Long, String> zones,
         List<FailedMove> failures) {
-    /** A profile as release 4d560711 sends it. */
+    /** Creates a profile with only the fields that release 4d560711 sends. */
     public HostProfile(
             long id,
             String zone,
@@ -118,7 +119,7 @@ public record HostProfile(
                 (entry, each) -> each.int64(entry.getKey()).text(entry.getValue()));
     }
 
-    /** Empty at the end of an older host's bytes. */
+    /** Reads the zones of all hosts. Returns an empty map if the input has ended, as that of an older host does. */
     public static Map<Long, String> readZones(ByteReader all) throws MalformedException {
         return all.hasMore() ? all.map("zones", in -> in.int64("host"), in -> in.text("zone")) : Map.of();
     }

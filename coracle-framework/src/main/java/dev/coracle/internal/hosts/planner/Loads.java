@@ -7,7 +7,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Counts the replicas and the leaders that each host will have, and ranks hosts by them and by their zones. */
+/** Counts the replicas and leaders that each host will have, and ranks hosts by load and zone. */
 final class Loads {
 
     private final Survey survey;
@@ -28,12 +28,12 @@ final class Loads {
         leaving.replaceAll((host, all) -> all - replicas(host));
     }
 
-    /** Whether a host runs as many replicas as it may, including those that are leaving. */
+    /** Returns whether a host has the maximum number of replicas, including those that are leaving. */
     boolean isFull(long host) {
         return replicas(host) + leaving.getOrDefault(host, 0) >= CatalogueState.MAX_REPLICAS;
     }
 
-    /** Adds a group's replicas and its leader, or with a count of -1 takes them away. */
+    /** Adds a group's replicas and leader to the counts, or subtracts them if {@code count} is -1. */
     void add(String type, Collection<Long> hosts, long leader, int count) {
         for (long host : hosts) {
             ofTypes.merge(new Census.Share(host, type), count, Integer::sum);
@@ -54,7 +54,10 @@ final class Loads {
         return leaders.getOrDefault(host, 0);
     }
 
-    /** How many replicas are in zones whose loss a group of so many would not survive. A host without a zone is one by itself. */
+    /**
+     * Returns how many of a group's replicas exceed the number that one zone can lose without losing the majority. A
+     * host without a zone counts as its own zone.
+     */
     int zoneExcess(Collection<Long> hosts, int replicas) {
         Map<String, Integer> counts = new HashMap<>();
         hosts.stream()
@@ -67,14 +70,17 @@ final class Loads {
                 .sum();
     }
 
-    /** The hosts with the fewest replicas of a type come first, and among them those with the fewest of all. */
+    /** Returns an order of hosts by their number of replicas of a type, and then by their total number of replicas. */
     Comparator<Long> emptiestFirst(String type) {
         return Comparator.<Long>comparingInt(host -> replicas(host, type))
                 .thenComparingInt(this::replicas)
                 .thenComparingLong(host -> host);
     }
 
-    /** Whether moving a replica makes its type more even, or else all replicas together. Such moves cannot go on for ever. */
+    /**
+     * Returns whether a move improves the balance of its type, or else of all replicas together. A sequence of such
+     * moves always ends.
+     */
     boolean evensOut(String type, long from, long to) {
         int difference = replicas(from, type) - replicas(to, type);
         return difference >= 2 || (difference == 1 && replicas(from) - replicas(to) >= 2);
@@ -84,7 +90,9 @@ final class Loads {
         return !leaderZone.isEmpty() && !leaderZone.equals(survey.zoneOf(host));
     }
 
-    /** The host that should lead a group that has no leader among them yet. */
+    /**
+     * Returns the best leader among the given hosts: preferably in the leader zone, and then with the fewest leaders.
+     */
     long bestLeader(Collection<Long> hosts) {
         return hosts.stream()
                 .min(Comparator.comparing(this::isOutsideLeaderZone)

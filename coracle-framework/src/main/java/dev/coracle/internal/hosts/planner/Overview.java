@@ -17,9 +17,9 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Describes the catalogue, the hosts' answers and the plan for operators. */
+/** Builds the placement status for operators from the catalogue, the hosts' profiles and the plan. */
 public record Overview(CatalogueState state, Survey survey, Plan plan) {
-    /** The status, whose obstacles begin with {@code doubts}. */
+    /** Returns the placement status, with {@code doubts} listed before the other obstacles. */
     public PlacementStatus status(List<String> doubts, Function<GroupRow, Duration> ageOfMove) {
         FailedMoves failures = new FailedMoves(survey);
         return new PlacementStatus(
@@ -83,7 +83,7 @@ public record Overview(CatalogueState state, Survey survey, Plan plan) {
         return state.paused() && !survey.missesCopy(row, state.hosts());
     }
 
-    /** Why groups are not where they should be, a sentence each. */
+    /** Returns the reasons why groups are not placed as they should be, one sentence each. */
     public List<String> obstacles() {
         List<String> obstacles = new ArrayList<>();
         long waiting = planned().stream()
@@ -150,7 +150,7 @@ public record Overview(CatalogueState state, Survey survey, Plan plan) {
                 row.name(), assignment == null ? 0 : assignment.replicas(), row.hosts(), survey.leaderOf(row));
     }
 
-    /** Leaves out the steps that change no hosts. */
+    /** Returns the planned moves, without the steps that change no hosts. */
     private List<PlacementStatus.Move> planned() {
         return Stream.concat(plan.due().stream(), plan.later().stream())
                 .filter(step -> !step.layout().hosts().equals(step.expected().hosts(false)))

@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What the planner wants to change, with at most one step for each group.
+ * The placement changes that the planner proposes, with at most one step per group.
  *
- * @param due the steps that can begin now
- * @param later the moves that wait for their targets, for missing copies, or for the end of a pause
- * @param obstacles why groups are not where they should be, and cannot get there
- * @param reasons why a step changes the hosts of a group, by its name
- * @param lacksHeap whether a replica that needs a host did not fit into a heap
+ * @param due the steps that can start now
+ * @param later the moves that wait for their target host, for missing copies to be replaced, or for moves to be resumed
+ * @param obstacles the reasons why some groups cannot be placed as they should be
+ * @param reasons the reason for each step that changes a group's hosts, by group name
+ * @param lacksHeap whether a replica that needs a host did not fit in some host's heap
  */
 public record Plan(
         List<Rearrange.Step> due,

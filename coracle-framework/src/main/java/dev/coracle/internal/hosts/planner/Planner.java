@@ -28,19 +28,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the next changes from the catalogue and the hosts' answers. Its aims, the most important first:
+ * Plans the next replica and leader moves from the catalogue and the hosts' profiles. Its goals, in order of priority:
  *
  * <ol>
- *   <li>Each group has its number of replicas, on voters that have its type.
- *   <li>The loss of one zone leaves each group a majority.
- *   <li>The replicas of each type are even, and then those of all types together.
- *   <li>Leaders are even.
+ *   <li>Each group has its configured number of replicas, on voting hosts that have its type.
+ *   <li>Each group keeps a majority if one zone is lost.
+ *   <li>The replicas of each type are spread evenly, and then those of all types together.
+ *   <li>Leaders are spread evenly.
  * </ol>
  *
- * <p>A move begins only if it fits into its target. The catalogue checks each step, so these rules are no part of any format. An instance answers one question.
+ * <p>A move starts only if the replica fits on its target. The catalogue validates each step, so these rules can change
+ * between versions. An instance is used for one request only.
  */
 public final class Planner {
-    /** How many replicas a host receives at once. */
+    /** The maximum number of replicas that a host receives concurrently. */
     private static final int MOVES_PER_HOST = 2;
 
     private final CatalogueState state;
@@ -52,10 +53,16 @@ public final class Planner {
     private final Map<String, String> reasons = new HashMap<>();
     private boolean lacksHeap;
 
-    /** Created at its first use, since it visits all rows, which a creation must not. */
+    /**
+     * The hosts' free capacity. Computed on first use, since that visits all groups, which would be too slow for each
+     * creation.
+     */
     private @Nullable Rooms rooms;
 
-    /** The groups that are whole and at rest, and have no step yet, by type. Those that were moved last come last. */
+    /**
+     * The groups that have all their replicas, are not being moved and have no step yet, by type. The most frequently
+     * moved ones come last.
+     */
     private final Map<String, List<GroupRow>> movable = new TreeMap<>();
 
     public Planner(CatalogueState state, Survey survey) {
@@ -65,7 +72,7 @@ public final class Planner {
         loads = new Loads(state, survey);
     }
 
-    /** The voters that can take a replica of a type. */
+    /** Returns the voting hosts that can take a replica of the given type. */
     public List<Long> takers(String type) {
         return state.hosts().stream()
                 .filter(host -> refusal(host, type) == null)
@@ -90,25 +97,34 @@ public final class Planner {
         return rooms;
     }
 
-    /** Like {@link #refusal}, and also by the size of a group. */
+    /**
+     * Returns why a host cannot take a replica of a group, or null if it can. Unlike {@link #refusal}, also checks the
+     * group's size.
+     */
     private @Nullable String refusalOf(GroupRow row, long host) {
         String refusal = refusal(host, row.traits().type());
         lacksHeap |= !rooms().fitsHeap(row, host);
         return refusal != null || rooms().fits(row, host) ? refusal : rooms().shortage(row, host);
     }
 
-    /** Like {@link #refusalOf}, and also by failed moves, which do not hold an operator back. */
+    /**
+     * Returns why the planner cannot move a group to a host, or null if it can. Unlike {@link #refusalOf}, also checks
+     * for recently failed moves, which do not restrict operators.
+     */
     private @Nullable String hindrance(GroupRow row, long host) {
         FailedMove failure = failures.barring(row, host);
         return failure == null ? refusalOf(row, host) : failure.describe();
     }
 
-    /** Whether a replica that needs a host did not fit into a heap. Snapshots may lower the estimated sizes. */
+    /**
+     * Returns whether a replica that needs a host did not fit in some host's heap. Taking snapshots may lower the
+     * estimated sizes.
+     */
     public boolean lacksHeap() {
         return lacksHeap;
     }
 
-    /** Why the voters apart from some cannot take a replica of a type. */
+    /** Explains why the voting hosts, other than those in {@code except}, cannot take a replica of the given type. */
     public String refusals(String type, List<Long> except) {
         return refusals(except, host -> refusal(host, type));
     }
@@ -123,10 +139,10 @@ public final class Planner {
     }
 
     /**
-     * Chooses the hosts of new groups. If there are too few {@link #takers}, hosts that are silent or lack the type make up a minority,
-     * or the groups get fewer replicas.
+     * Chooses the hosts for newly declared groups. If there are too few {@link #takers}, a minority of the replicas
+     * goes to hosts that are unreachable or lack the type, or the groups get fewer replicas.
      *
-     * @throws IllegalArgumentException if there is none, or they become full meanwhile
+     * @throws IllegalArgumentException if no host can take a replica, or the hosts become full
      */
     public Map<String, GroupLayout> place(Declaration declared, int replicas) {
         return place(
@@ -137,10 +153,12 @@ public final class Planner {
     }
 
     /**
-     * Chooses the hosts of a group that is created or restored at run time. Only hosts that are silent may be missing, and only a minority.
+     * Chooses the hosts for a group that is created or restored at run time. A majority of its replicas must go to
+     * available hosts, and only unreachable hosts excuse the rest.
      *
-     * @param replicas 0 for one on every voter; only the leader of the result counts then
-     * @throws IllegalArgumentException if too few hosts can take it
+     * @param replicas the number of replicas, or 0 for one on every voter, in which case only the result's leader is
+     *     used
+     * @throws IllegalArgumentException if too few hosts can take the group
      */
     public GroupLayout placeNow(String group, String type, int replicas) {
         int wanted = replicas == 0
@@ -172,8 +190,8 @@ public final class Planner {
                 throw tooFewHosts(name, type);
             }
             long leader = loads.bestLeader(hosts);
-            // A host that is silent or lacks the type votes as soon as it is back with the type. Without it,
-            // two replicas would not survive the loss of one disk until they have grown.
+            // Fill up with hosts that are unreachable or lack the type; they vote once they are back with the type.
+            // Otherwise a group with two replicas would not survive the loss of one disk until it has grown.
             state.hosts().stream()
                     .filter(host -> survey.mayTakeLater(host, type) && !loads.isFull(host))
                     .sorted(Comparator.comparing(survey::answers).thenComparing(loads.emptiestFirst(type)))
@@ -187,9 +205,9 @@ public final class Planner {
     }
 
     /**
-     * The step for an operator's move.
+     * Returns the step for a move that an operator has requested.
      *
-     * @throws IllegalArgumentException if it is not possible, with the reason
+     * @throws IllegalArgumentException with the reason if the move is not possible
      */
     public Rearrange.Step move(GroupRow row, long from, long to) {
         Assignment assignment = row.assignment();
@@ -217,9 +235,9 @@ public final class Planner {
     }
 
     /**
-     * The step that undoes a group's move.
+     * Returns the step that undoes a group's current move.
      *
-     * @throws IllegalArgumentException if there is none to undo
+     * @throws IllegalArgumentException if the group has no move to undo
      */
     public Rearrange.Step cancel(GroupRow row) {
         if (row.target() != 0) {
@@ -233,9 +251,10 @@ public final class Planner {
     }
 
     /**
-     * Checks that the voters have room for the replicas of some hosts, which do not vote in this planner's catalogue. If all candidates are silent, the moves wait.
+     * Checks that the voting hosts have capacity for the replicas of the drained hosts, which must not be voters in
+     * this planner's catalogue. The check passes if all candidates are unreachable; the moves then wait.
      *
-     * @throws IllegalArgumentException if they have not, with the figures
+     * @throws IllegalArgumentException with the figures if a replica fits on no other host
      */
     public void requireRoomFor(List<Long> drained) {
         for (GroupRow row : byUrgency()) {
@@ -259,7 +278,10 @@ public final class Planner {
         }
     }
 
-    /** The groups that need a host come first: those with the fewest copies, then those that have failed least, then the largest. */
+    /**
+     * Returns all groups, starting with those that need another host: by fewest copies, then fewest failed moves, then
+     * largest size.
+     */
     private List<GroupRow> byUrgency() {
         Map<Boolean, List<GroupRow>> needy = state.groups().values().stream()
                 .sorted(Comparator.comparingInt(GroupRow::additions).thenComparingLong(GroupRow::id))
@@ -279,7 +301,10 @@ public final class Planner {
         return survey.missesCopy(row, state.hosts());
     }
 
-    /** Plans for all groups, and undoes the moves of those that have a reason in {@code failed}, by their ids. */
+    /**
+     * Plans the next step for every group, and undoes the moves in {@code failed}, which maps group IDs to failure
+     * reasons.
+     */
     public Plan plan(Map<Long, String> failed) {
         Map<String, Optional<Integer>> agreed = new HashMap<>();
         List<GroupRow> rows = byUrgency();
@@ -299,7 +324,7 @@ public final class Planner {
                 reasons.put(row.name(), failed.getOrDefault(row.id(), whyGone(row.target())));
                 undo(row);
             } else {
-                // A move waits for all replicas that stay, so it must not count on a host that has gone meanwhile.
+                // Drop hosts that have left in the meantime, because a move waits for all replicas that stay.
                 add(row, filledUp(keepers(row), row, replicasOf(row)), replicasOf(row), row.target());
             }
         }
@@ -315,7 +340,10 @@ public final class Planner {
 
     // ---- the number of replicas
 
-    /** While all its replicas run, a group is merely electing. {@link #mend} reports one that has too few. */
+    /**
+     * Returns whether a move is stuck because its group has no leader. A group whose replicas all run is merely
+     * electing one, and {@link #mend} reports a group with too few replicas.
+     */
     private boolean isMovedWithoutLeader(GroupRow row, int replicas) {
         return row.assignment() != null
                 && (row.target() != 0
@@ -339,7 +367,10 @@ public final class Planner {
         return row.hosts(false).stream().filter(host -> mayKeep(host, row)).toList();
     }
 
-    /** Lets hosts that no longer vote keep their replicas while nothing replaces them. A lost host can then leave in their stead. */
+    /**
+     * Fills up a group's hosts with non-voting hosts that still run a replica, until those can be replaced. A lost
+     * host's replica is then removed instead.
+     */
     private List<Long> filledUp(List<Long> hosts, GroupRow row, int replicas) {
         Stream<Long> running = row.replicas().stream()
                 .map(ReplicaRow::host)
@@ -354,13 +385,13 @@ public final class Planner {
         List<Long> hosts = Stream.concat(
                         row.hosts(false).stream().filter(host -> host != row.target()),
 
-                        // The target of an earlier move may still be leaving too.
+                        // Sort by failures, because the target of an earlier failed move may also still be leaving.
                         row.hosts(true).stream()
                                 .filter(host -> mayKeep(host, row))
                                 .sorted(Comparator.comparingInt(host -> failures.rank(row, host))))
                 .limit(replicas)
                 .toList();
-        // The only replica stays on its host, even if that is being drained, until there is another target.
+        // Keep a group's only replica on its host, even one that is being drained, until there is another target.
         add(row, hosts.isEmpty() ? row.hosts(true) : hosts, replicas, 0);
     }
 
@@ -386,7 +417,7 @@ public final class Planner {
                         + " replicas on hosts that can keep them: "
                         + (hasLeader ? refusals(hosts, host -> hindrance(row, host)) : whyNoLeader(row)));
             }
-            // A voter that lacks the type keeps its place while nothing else changes, as it does during an upgrade.
+            // If nothing else changes, a voter that lacks the type keeps its replica, as happens during an upgrade.
             List<Long> next = target.isEmpty() && state.hosts().containsAll(row.hosts())
                     ? row.hosts(false)
                     : filledUp(target.map(host -> with(hosts, host)).orElse(hosts), row, replicas);
@@ -411,7 +442,10 @@ public final class Planner {
         return hosts.stream().allMatch(host -> survey.runs(host, row));
     }
 
-    /** Keeps all hosts unless enough of them run the group. */
+    /**
+     * Returns the hosts to keep when a group has too many replicas. Keeps all of them unless enough are running the
+     * group.
+     */
     private List<Long> withoutSurplus(GroupRow row, List<Long> hosts, int replicas) {
         List<Long> kept = hosts.stream().filter(host -> survey.runs(host, row)).toList();
         while (kept.size() > replicas) {
@@ -453,7 +487,7 @@ public final class Planner {
         return Objects.requireNonNull(row.assignment()).replicas();
     }
 
-    /** How a move changes the {@link Loads#zoneExcess} of a group. */
+    /** Returns how much a move would change a group's {@link Loads#zoneExcess}. */
     private int zoneCost(GroupRow row, long from, long to) {
         List<Long> hosts = row.hosts(false);
         return loads.zoneExcess(with(without(hosts, from), to), replicasOf(row))
@@ -511,7 +545,7 @@ public final class Planner {
         return failures.barring(row, to) == null && rooms().fits(row, to);
     }
 
-    /** A failed move is an obstacle while the group should still go to that host. */
+    /** Reports an obstacle for each group that should move to a host but is blocked by a recently failed move. */
     private void noteBarredMoves(String type, List<GroupRow> rows) {
         for (long to : takers(type)) {
             for (GroupRow row : rows) {
@@ -547,7 +581,10 @@ public final class Planner {
         }
     }
 
-    /** Searches for a chain of handovers from a host to one that leads two fewer, for hosts that have no group in common. */
+    /**
+     * Looks for a chain of leadership transfers from a host to one that leads at least two groups fewer. This balances
+     * hosts that have no group in common.
+     */
     private void passLeadershipAlong(long first, List<GroupRow> rows) {
         Map<Long, GroupRow> reachedBy = new HashMap<>();
         Deque<Long> open = new ArrayDeque<>(List.of(first));
@@ -579,7 +616,7 @@ public final class Planner {
         add(row, with(without(row.hosts(false), from), to), replicasOf(row), to);
     }
 
-    /** Adds a step unless the group is arranged so already, or would have no host. Returns whether it has. */
+    /** Adds a step unless the group already has that layout or would have no host. Returns whether a step was added. */
     private boolean add(GroupRow row, List<Long> hosts, int replicas, long target) {
         long leader = row.leaderHost();
         return !hosts.isEmpty()
@@ -587,7 +624,8 @@ public final class Planner {
     }
 
     private boolean add(GroupRow row, List<Long> hosts, int replicas, long target, long leader) {
-        // A host that no longer votes counts until it is removed as lost, unless it is silent and has a successor.
+        // Count a non-voting host until it is removed as lost, unless it is unreachable and its replica has a
+        // successor.
         long waiting = row.replicas().stream()
                 .map(ReplicaRow::host)
                 .filter(host -> survey.members().contains(host)
@@ -607,7 +645,10 @@ public final class Planner {
         return steps.add(new Rearrange.Step(row, next));
     }
 
-    /** The moves that each host is receiving. One whose group has no leader transfers nothing, and must not block others. */
+    /**
+     * Returns the number of moves that each host is receiving. Moves of leaderless groups transfer nothing, and are not
+     * counted so that they do not block others.
+     */
     private Map<Long, Integer> movesTo() {
         Map<Long, Integer> counts = new HashMap<>();
         state.groups().values().stream()
@@ -616,15 +657,19 @@ public final class Planner {
         return counts;
     }
 
-    /** A move that is repeated has its target to itself, since it may have failed for another's size. */
+    /**
+     * Returns how many of the target's move slots a move takes. A retried move takes all, since it may have failed
+     * because of a concurrent one.
+     */
     private int share(GroupRow row, long target) {
         return failures.rank(row, target) > 0 ? MOVES_PER_HOST : 1;
     }
 
     /**
-     * A move waits for the best target rather than take another, from which the replica would have to move again.
+     * Splits the steps into those that start now and those that wait. A move waits for its best target rather than use
+     * another, from which the replica would have to move again.
      *
-     * @param needed the steps after so many only improve zones, evenness or leaders
+     * @param needed the number of essential steps; the later ones only improve zones, balance or leaders
      */
     private Plan schedule(int needed, Set<Long> failed) {
         boolean copying = steps.stream()

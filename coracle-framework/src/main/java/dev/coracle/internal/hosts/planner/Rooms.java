@@ -94,7 +94,7 @@ public final class Rooms {
                 - reservedDiskBytes.getOrDefault(host, 0L);
     }
 
-    /** The part of a replica that a host's own figures do not include yet. */
+    /** Returns the part of a replica's size that the host's own figures do not include yet. */
     private GroupSize needed(GroupRow row, long host) {
         GroupSize whole = sizes.computeIfAbsent(row.id(), id -> survey.sizeOf(row));
         GroupSize loaded = survey.figuresOf(host).sizes().getOrDefault(row.id(), new GroupSize(0, 0));

@@ -19,12 +19,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hosts' answers at about one moment.
+ * The profiles that the hosts reported at about the same time.
  *
- * @param members the ids of all hosts, whether or not they vote
- * @param profiles by id. Silent hosts are missing
- * @param zones the last known zone of each host, also of silent ones
- * @param older the hosts without a profile that run, but know no placement
+ * @param members the IDs of all hosts, whether or not they vote
+ * @param profiles the profiles by host ID, without unreachable hosts
+ * @param zones the last known zone of each host, including unreachable ones
+ * @param older the hosts that are running but sent no profile, because their version does not support placement
  */
 public record Survey(List<Long> members, Map<Long, HostProfile> profiles, Map<Long, String> zones, Set<Long> older) {
     public HostFigures figuresOf(long host) {
@@ -32,7 +32,7 @@ public record Survey(List<Long> members, Map<Long, HostProfile> profiles, Map<Lo
         return profile == null ? HostFigures.UNKNOWN : profile.figures();
     }
 
-    /** The most that a host reports for a replica of a group; empty if none does. */
+    /** Returns the largest size that any host reports for a replica of the group, or empty if none does. */
     Optional<GroupSize> reportedSize(GroupRow row) {
         return row.replicas().stream()
                 .flatMap(replica ->
@@ -41,12 +41,15 @@ public record Survey(List<Long> members, Map<Long, HostProfile> profiles, Map<Lo
                         Math.max(one.bytes(), other.bytes()), Math.max(one.heapBytes(), other.heapBytes())));
     }
 
-    /** A group of an unknown size counts as empty, so that older hosts can give up their replicas. */
+    /** Returns a group's size. An unknown size counts as zero, so that replicas can be moved off older hosts. */
     public GroupSize sizeOf(GroupRow row) {
         return reportedSize(row).orElse(new GroupSize(0, 0));
     }
 
-    /** Null if the group has no target, or that votes, or does not report. */
+    /**
+     * Returns the progress of a group's move, or null if there is no move, or its target already votes or has not
+     * reported.
+     */
     public HostFigures.@Nullable Arrival arrivalOf(GroupRow row) {
         return figuresOf(row.target()).arrivals().get(row.id());
     }
@@ -58,7 +61,7 @@ public record Survey(List<Long> members, Map<Long, HostProfile> profiles, Map<Lo
                         .toList();
     }
 
-    /** Why a group's move cannot go on at its target; null if it can, or there is none. */
+    /** Returns why a group's move cannot proceed at its target, or null if it can or there is no move. */
     public @Nullable String troubleOfMove(GroupRow row) {
         if (row.target() == 0) {
             return null;
@@ -72,7 +75,7 @@ public record Survey(List<Long> members, Map<Long, HostProfile> profiles, Map<Lo
                 : (arrival.givenUp() ? "" : "its new replica has stopped: ") + arrival.failure();
     }
 
-    /** How many copies a group has, without the targets of its moves, also of undone ones, and without lost hosts. */
+    /** Returns the number of a group's copies, not counting the targets of current or undone moves, or lost hosts. */
     int copies(GroupRow row, List<Long> voters) {
         return (int) row.replicas().stream()
                 .filter(replica -> replica.host() != row.target() && !isLost(replica.host(), voters))
@@ -80,12 +83,12 @@ public record Survey(List<Long> members, Map<Long, HostProfile> profiles, Map<Lo
                 .count();
     }
 
-    /** Whether a host was removed, or is silent and no longer votes. */
+    /** Returns whether a host is lost: it no longer votes, and is unreachable or removed. */
     private boolean isLost(long host, List<Long> voters) {
         return !voters.contains(host) && !answers(host);
     }
 
-    /** Whether a group has fewer {@link #copies} than it should, or still lists a lost one. */
+    /** Returns whether a group has fewer {@link #copies} than it should, or still lists a replica on a lost host. */
     public boolean missesCopy(GroupRow row, List<Long> voters) {
         Assignment assignment = row.assignment();
         return assignment != null
@@ -101,19 +104,22 @@ public record Survey(List<Long> members, Map<Long, HostProfile> profiles, Map<Lo
         return zones.getOrDefault(host, "");
     }
 
-    /** Whether a host has answered without a type. */
+    /** Returns whether a host has responded and does not have the given type. */
     public boolean lacks(long host, String type) {
         HostProfile profile = profiles.get(host);
         return profile != null && !profile.types().containsKey(type);
     }
 
-    /** Whether a host is silent, or has room and only lacks a type. */
+    /**
+     * Returns whether a host may be able to take a replica later: it is unreachable, or it has capacity and only lacks
+     * the type.
+     */
     boolean mayTakeLater(long host, String type) {
         HostProfile profile = profiles.get(host);
         return profile == null || (lacks(host, type) && profile.shortage().isEmpty());
     }
 
-    /** The host that says that it leads a group; 0 if none does. */
+    /** Returns the ID of the host that reports leading the group, or 0 if none does. */
     public long leaderOf(GroupRow row) {
         for (var replica : row.replicas()) {
             HostProfile profile = profiles.get(replica.host());
@@ -124,13 +130,13 @@ public record Survey(List<Long> members, Map<Long, HostProfile> profiles, Map<Lo
         return 0;
     }
 
-    /** Whether a host answers, and its replica of a group has not stopped. */
+    /** Returns whether a host has responded and its replica of the group has not stopped. */
     public boolean runs(long host, GroupRow row) {
         HostProfile profile = profiles.get(host);
         return profile != null && !profile.stopped().contains(row.id());
     }
 
-    /** Why a host can take no replica of a type, as a sentence; null if it can. */
+    /** Returns a sentence that says why a host cannot take a replica of a type, or null if it can. */
     public @Nullable String refusal(long host, String type) {
         HostProfile profile = profiles.get(host);
         if (profile == null) {
@@ -141,7 +147,7 @@ public record Survey(List<Long> members, Map<Long, HostProfile> profiles, Map<Lo
         return profile.shortage().isEmpty() ? null : Ids.nameOf(host) + " has no room: " + profile.shortage();
     }
 
-    /** The hosts that declare a name, each with its declaration. */
+    /** Returns each host's declaration of the given name, by host ID. */
     public SortedMap<Long, Declaration> declarers(String name) {
         SortedMap<Long, Declaration> found = new TreeMap<>();
         profiles.forEach((host, profile) -> profile.declarations().stream()
@@ -150,12 +156,15 @@ public record Survey(List<Long> members, Map<Long, HostProfile> profiles, Map<Lo
         return found;
     }
 
-    /** The members that do not answer. */
+    /** Returns the hosts that have not responded. */
     public List<Long> silent() {
         return members.stream().filter(host -> !answers(host)).toList();
     }
 
-    /** The number of replicas that all hosts with a type want. Empty unless all hosts answer, and agree on a number. */
+    /**
+     * Returns the replica count that the hosts have configured for a type. Empty unless all hosts have responded, and
+     * those with the type agree.
+     */
     Optional<Integer> agreedReplicas(List<Long> hosts, String type) {
         return profiles.keySet().containsAll(hosts)
                 ? agreed(hosts, profile -> profile.types().get(type))
@@ -163,7 +172,10 @@ public record Survey(List<Long> members, Map<Long, HostProfile> profiles, Map<Lo
                 : Optional.empty();
     }
 
-    /** The zone in which all hosts that answer want the leaders, which may be the empty string. Empty if they disagree. */
+    /**
+     * Returns the leader zone on which all responding hosts agree, which may be the empty string. Empty if they
+     * disagree.
+     */
     Optional<String> agreedLeaderZone(List<Long> hosts) {
         return agreed(hosts, HostProfile::leaderZone);
     }

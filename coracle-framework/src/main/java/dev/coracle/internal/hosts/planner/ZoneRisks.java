@@ -13,14 +13,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Finds the zones that the cluster cannot do without, and settings of zones that look mistaken. */
+/** Finds the zones whose loss would stop groups or the cluster, and zone settings that look like mistakes. */
 record ZoneRisks(CatalogueState state, Survey survey) {
-    /** Fewer voters survive the loss of no host, wherever they are. */
+    /** The smallest group that can survive the loss of a host. Smaller groups are not reported. */
     private static final int MIN_VOTERS = 3;
 
     private static final int MAX_NAMES = 3;
 
-    /** The groups that each zone's loss would stop. A cluster within one zone is not meant to survive that. */
+    /**
+     * Returns the groups that the loss of each zone would stop. Empty for a cluster in a single zone, which is not
+     * meant to survive that.
+     */
     Map<String, List<String>> atRisk() {
         Map<String, List<String>> risks = new TreeMap<>();
         if (survey.zones().values().stream().distinct().count() < 2) {
@@ -86,7 +89,9 @@ record ZoneRisks(CatalogueState state, Survey survey) {
         return state.hosts().size() < MIN_VOTERS ? List.of() : neededBy(state.hosts());
     }
 
-    /** The zones without which some voters have no majority; none if they have lost it already. */
+    /**
+     * Returns the zones whose loss would leave the given voters without a majority. Empty if they have already lost it.
+     */
     private List<String> neededBy(List<Long> voters) {
         List<String> zones = voters.stream()
                 .filter(survey.members()::contains)

@@ -1,5 +1,5 @@
 /**
- * Decides on which hosts the replicas of groups should be. It has no threads and sends nothing.
+ * Decides which hosts should run each group's replicas. This package has no threads and sends no messages.
  *
  * <p>May use the API's values and interfaces, and the internal packages up to {@code catalogue} in the order of
  * ARCHITECTURE.md. Internal: not covered by the API's compatibility promise.

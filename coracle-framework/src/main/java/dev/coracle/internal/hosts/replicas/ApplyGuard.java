@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.replicas;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.state.CommandTracker;
 
-/** Keeps the {@code apply} of each of a host's groups from waiting for a request to any of them. Thread-safe. */
+/** Prevents a state machine's {@code apply} from blocking on a request to any group of the same host. Thread-safe. */
 public final class ApplyGuard {
     @SuppressWarnings("ThreadLocalUsage") // Each host guards only its own futures.
     private final ThreadLocal<CommandTracker> lastUsed = new ThreadLocal<>();
@@ -12,7 +12,7 @@ public final class ApplyGuard {
         tracker.noteIn(lastUsed);
     }
 
-    /** Makes a dispatcher's futures refuse to be awaited inside {@code apply}, and returns it. */
+    /** Makes a dispatcher's futures throw if they are awaited inside {@code apply}, and returns the dispatcher. */
     public CallbackDispatcher protect(CallbackDispatcher callbacks) {
         callbacks.forbidWaitsWhen(() -> {
             CommandTracker tracker = lastUsed.get();

@@ -12,13 +12,13 @@ import dev.coracle.wal.WalOptions;
 import java.io.IOException;
 
 /**
- * Gives up a replica that is being moved here, before it fills the heap or the disk. Thread-safe.
+ * Aborts a replica that is being moved to this host before it fills the heap or the disk. Thread-safe.
  *
- * <p>Invariant: the guard ends, and its mark is durably gone, before the replica has applied its own addition to the group. It cannot vote
- * until then, so no majority depends on a replica that is given up.
+ * <p>Invariant: the guard ends, and its marker file is durably deleted, before the replica applies its own addition to
+ * the group. The replica cannot vote until then, so no majority depends on an aborted replica.
  */
 final class ArrivalGuard implements Footprint.Listener {
-    /** The cause of the stop of a replica that was given up. */
+    /** The stop cause of a replica that was aborted for lack of heap or disk space. */
     static final class NoRoomException extends StorageException {
         private static final long serialVersionUID = 1L;
 
@@ -35,7 +35,7 @@ final class ArrivalGuard implements Footprint.Listener {
     private final boolean watchesHeap;
     private volatile boolean ended;
 
-    /** Used only by the applier. */
+    /** Whether the marker file has been created. Used only on the applier thread. */
     private boolean marked;
 
     ArrivalGuard(ReplicaRow replica, boolean onDisk, Lifecycle lifecycle, HeapGauge heap, HostFiles files) {
@@ -47,7 +47,7 @@ final class ArrivalGuard implements Footprint.Listener {
         watchesHeap = !onDisk && heap.maxBytes() > 0;
     }
 
-    /** Whether a replica that is about to start has yet to load its group's state. */
+    /** Returns whether a replica that is about to start still has to load its group's state, and so needs a guard. */
     static boolean isNeeded(GroupRow row, ReplicaRow replica, HostFiles files) {
         return row.assignment() != null
                 && !row.firstMembers().contains(replica.memberId())
@@ -55,7 +55,7 @@ final class ArrivalGuard implements Footprint.Listener {
                         || files.loadingMark(replica.key()).exists());
     }
 
-    /** Leaves the other groups the space that they need to take commands. */
+    /** Aborts the replica if disk space runs so low that the other groups might soon have to refuse commands. */
     void checkDisk() {
         long freeBytes = ended ? -1 : files.usableBytes();
         if (freeBytes >= 0 && freeBytes < (Rooms.MIN_DISK_BYTES + WalOptions.DEFAULTS.lowSpaceBytes()) / 2) {
@@ -95,7 +95,7 @@ final class ArrivalGuard implements Footprint.Listener {
         }
     }
 
-    /** Returns what interrupts the state machine. */
+    /** Stops the replica, and returns an exception to throw in order to interrupt its state machine. */
     private RuntimeException giveUp(String reason) {
         String text = "the new replica was given up, since " + reason;
         lifecycle.stop(new StopReason(StopReason.Kind.FAILED, text, new NoRoomException(text)));

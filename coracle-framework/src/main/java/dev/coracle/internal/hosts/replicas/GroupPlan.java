@@ -5,8 +5,8 @@ import dev.coracle.internal.settings.TypeSettings;
 import java.util.function.Supplier;
 
 /**
- * How this host runs a group of a type that it knows.
+ * The group type and settings with which this host starts replicas of one group.
  *
- * @param replicas creates the settings for each start, with a new machine; it runs the application's code
+ * @param replicas creates the settings and a new state machine for each start; it runs application code
  */
 public record GroupPlan(TypeSettings<?, ?, ?> type, Supplier<Settings<?, ?, ?>> replicas) {}

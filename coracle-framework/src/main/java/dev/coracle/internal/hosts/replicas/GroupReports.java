@@ -23,11 +23,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Asks a host's replicas for their status. Thread-safe. */
+/** Collects the status of a host's replicas. Thread-safe. */
 public final class GroupReports {
     private static final int UNKNOWN = Vitals.UNKNOWN.toleratedFailures();
 
-    /** Begins the warning about a replica whose loop is stuck, or whose queue is full. */
+    /** The prefix of the warning about a replica whose event loop is stuck or whose queue is full. */
     private static final String NO_ANSWER = "it does not tell its status: ";
 
     private final RequestTimer timer;
@@ -38,7 +38,7 @@ public final class GroupReports {
         this.clock = clock;
     }
 
-    /** Completes with a sample of each slot by the deadline, and never fails. */
+    /** Returns a future that completes by the deadline with a status sample of each slot. It never fails. */
     public CompletableFuture<List<ReplicaSample>> ask(List<ReplicaSlot> slots, long deadlineNanos) {
         List<CompletableFuture<ReplicaSample>> samples =
                 slots.stream().map(slot -> ask(slot, deadlineNanos)).toList();
@@ -46,7 +46,8 @@ public final class GroupReports {
                         samples.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> samples.stream().map(CompletableFuture::join).toList());
         if (!all.isDone()) {
-            // A loop that hangs does not fail its requests. The timer must not keep the samples once they are complete.
+            // Use a timer, since a hanging event loop never fails its requests. Clear the task afterward, to release
+            // the samples.
             AtomicReference<Runnable> giveUp = new AtomicReference<>(() -> {
                 for (int i = 0; i < slots.size(); i++) {
                     samples.get(i).complete(unanswered(slots.get(i), "no answer in time"));
@@ -75,7 +76,7 @@ public final class GroupReports {
     }
 
     private static ReplicaSample answered(ReplicaSlot slot, GroupEngine<?, ?, ?> engine, RaftStatus replica) {
-        // The host's own status has these already.
+        // Remove the identity and certificate warnings, which the host's own status already has.
         List<String> warnings = new ArrayList<>(replica.warnings());
         warnings.removeAll(engine.context().identityWarnings());
         warnings.removeAll(engine.context().certificateWarnings());
@@ -172,7 +173,7 @@ public final class GroupReports {
         return row == null ? 0 : row.clusterId();
     }
 
-    /** Why a group has no leader here; null if it has one, or if its replica has stopped. */
+    /** Returns why this host knows no leader of a group, or null if it knows one or its replica has stopped. */
     public static @Nullable String whyLeaderless(ReplicaSlot slot) {
         GroupEngine<?, ?, ?> engine = slot.running();
         if (engine == null) {

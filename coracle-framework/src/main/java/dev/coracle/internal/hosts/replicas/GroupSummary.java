@@ -11,12 +11,12 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 
 /**
- * Condenses the samples of all replicas of a host into a few warnings and numbers.
+ * Summarizes the status samples of all replicas on a host as a few warnings and counts.
  *
- * @param elsewhere how many groups run on other hosts only
+ * @param elsewhere the number of groups that run only on other hosts
  */
 record GroupSummary(long host, List<ReplicaSample> samples, int elsewhere) {
-    /** The most groups whose own warnings, and the most limits, that are passed on. */
+    /** The maximum number of groups whose warnings are listed, and of limits whose usage is listed. */
     private static final int MAX_LISTED = 5;
 
     List<String> warnings() {
@@ -54,7 +54,7 @@ record GroupSummary(long host, List<ReplicaSample> samples, int elsewhere) {
         return warnings;
     }
 
-    /** Adds one sentence about all replicas that meet a condition, from the first of them and the number of the others. */
+    /** Adds one warning for all replicas that meet a condition. It names the first replica and counts the others. */
     private void sumUp(
             Predicate<ReplicaSample> condition,
             BiFunction<ReplicaSample, Integer, String> text,
@@ -85,7 +85,7 @@ record GroupSummary(long host, List<ReplicaSample> samples, int elsewhere) {
         return Symptoms.hangs(warnings) || Symptoms.storesNothing(warnings);
     }
 
-    /** The limits that are nearest to being reached, each named with its group. */
+    /** Returns the usage of the limits that are closest to being reached, each labeled with its group's name. */
     List<Usage> usage() {
         return samples.stream()
                 .flatMap(sample -> sample.usage().stream()

@@ -37,11 +37,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the replicas of a host share on disk: the directory, the log, and a {@link ShapeFile} for each type. Thread-safe. */
+/**
+ * The storage that a host's replicas share: the data directory, the log, and a {@link ShapeFile} for each type.
+ * Thread-safe.
+ */
 public final class HostFiles {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** More than the log adds to a few entries and their hard state. */
+    /** An upper bound on the log's overhead for a few entries and their hard state. */
     public static final int SLACK_BYTES = 4 << 10;
 
     private final Disk disk;
@@ -49,15 +52,21 @@ public final class HostFiles {
     private final HostStorage storage;
     private final Map<String, ShapeFile> shapes;
 
-    /** Completes when no machine that has hung can write to the directory any more. Guarded by this. */
+    /** Completes when no hung state machine can write to the directory any more. Guarded by {@code this}. */
     private CompletableFuture<?> released = CompletableFuture.completedFuture(Done.DONE);
 
-    /** A key for each part of a backup that is being read. Guarded by itself, like {@link #dropLater}. */
+    /**
+     * The keys of the replicas that backups are reading, once per reader. Guarded by itself, like {@link #dropLater}.
+     */
     private final List<Long> kept = new ArrayList<>();
 
     private final Set<Long> dropLater = new HashSet<>();
 
-    /** @param shapes by the name of the type */
+    /**
+     * Creates the shared storage of a host's replicas.
+     *
+     * @param shapes the codec schema files, by type name
+     */
     public HostFiles(Disk disk, DataDirectory directory, HostStorage storage, Map<String, ShapeFile> shapes) {
         this.disk = disk;
         this.directory = directory;
@@ -65,7 +74,10 @@ public final class HostFiles {
         this.shapes = shapes;
     }
 
-    /** Opens a replica's stores. With a seed, its log is made that of a recovered group first, unless it is. */
+    /**
+     * Opens a replica's log and snapshot stores. If the replica is the survivor of a recovery, its log is first
+     * converted for the recovered group.
+     */
     Stores open(
             ReplicaRow replica,
             @Nullable Seed seed,
@@ -85,12 +97,15 @@ public final class HostFiles {
                 : Stores.ofStreams(storage.snapshots(key), machine, log);
     }
 
-    /** Commits all that a survivor's log holds, and its becoming the only member. A crash may keep any part of that. */
+    /**
+     * Commits all entries in a survivor's log, and appends the entries that make it the only member. A crash may leave
+     * any part of this done.
+     */
     private void recover(ReplicaRow replica, Seed seed) throws StorageException {
         try (LogStore log = storage.openLog(replica.key())) {
             LogStore.Recovered found = log.recover(0);
             if (found.hardState().term() > seed.term()) {
-                // The replica has campaigned since, so all of this is durable.
+                // Nothing to do: the replica has campaigned since the recovery, so the recovery is durable.
                 return;
             }
             agreementsOf(replica.key()).beforeRecovery(found.lastIndex());
@@ -110,7 +125,7 @@ public final class HostFiles {
         }
     }
 
-    /** Opens the log of a key that has none yet, for a restore. */
+    /** Opens a new log for a restore, under a replica key that has no files yet. */
     public LogStore openNewLog(long key) throws StorageException {
         if (key <= HostStorage.ROOT || storage.keysWithFiles().contains(key)) {
             throw new StorageException("key: " + key + " must be one that has no files");
@@ -118,15 +133,15 @@ public final class HostFiles {
         return storage.openLog(key);
     }
 
-    /** The snapshots that belong to a log from {@link #openNewLog}. The store also accepts the stream of a checkpoint. */
+    /** Returns the snapshot store for a log from {@link #openNewLog}. It also accepts a streamed checkpoint. */
     public SnapshotStore newSnapshots(long key) throws StorageException {
         return CheckpointStore.forStreams(new Checkpoints(disk, storage.snapshotFiles(key)));
     }
 
-    /** Reads all that a replica would start from, which may take minutes, and describes a fault. */
+    /** Verifies a replica's log and snapshot, which may take minutes, and returns a description of any damage. */
     public Optional<String> findDamage(long key) {
         Checkpoints checkpoints = new Checkpoints(disk, storage.snapshotsForReading(key));
-        // Once it is closed, it deletes nothing.
+        // Close it before use, so that it deletes no files.
         checkpoints.close();
         try {
             SnapshotMetadata snapshot = storage.verify(key);
@@ -138,7 +153,8 @@ public final class HostFiles {
             }
             return Optional.empty();
         } catch (StorageException | IOException e) {
-            // What follows the first sentence is advice for a single member, such as to begin with an empty directory.
+            // Keep only the first sentence. The rest is advice for a standalone member, such as to start with an empty
+            // directory.
             return Optional.of(String.valueOf(e.getMessage()).split("\\. ", 2)[0]);
         }
     }
@@ -159,7 +175,7 @@ public final class HostFiles {
         }
     }
 
-    /** Records the types of the codecs. Called before the first replica starts. */
+    /** Stores the codec schemas of all types. Called before the first replica starts. */
     void storeShapes() {
         shapes.values().forEach(ShapeFile::store);
     }
@@ -168,7 +184,7 @@ public final class HostFiles {
         Objects.requireNonNull(shapes.get(type)).onUndecodableData();
     }
 
-    /** Deletes the replicas that are not listed. Their keys are never used again. */
+    /** Deletes the files of all replicas whose keys are not in the set. Those keys are never reused. */
     void dropAllBut(Set<Long> listed) throws StorageException {
         for (long key : storage.keysWithFiles()) {
             if (key != HostStorage.ROOT && !listed.contains(key)) {
@@ -177,7 +193,7 @@ public final class HostFiles {
         }
     }
 
-    /** Delays the {@link #drop} of a replica until the result is run. */
+    /** Delays any {@link #drop} of a replica until the returned action is run. */
     Runnable keep(long key) {
         synchronized (kept) {
             kept.add(key);
@@ -194,7 +210,7 @@ public final class HostFiles {
         };
     }
 
-    /** Deletes a replica that has stopped. */
+    /** Deletes the files of a stopped replica, or defers that while a backup reads them. */
     public void drop(long key) {
         synchronized (kept) {
             if (kept.contains(key)) {
@@ -212,7 +228,7 @@ public final class HostFiles {
         }
     }
 
-    /** How far a replica's log reaches; empty once the host has stopped. */
+    /** Returns the extent of a replica's log, which is empty once the host has stopped. */
     HostStorage.Extent extent(long key) {
         try {
             return storage.extent(key);

@@ -30,12 +30,18 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Makes a host's status true of its groups. Each status asks all replicas, so that an idle host asks none. Thread-safe. */
+/**
+ * Adds the state of a host's groups to the host's status and readiness. The replicas are queried only when a status is
+ * requested, so an idle host does no work. Thread-safe.
+ */
 public final class HostHealth implements HostedGroups {
-    /** Probes wait for a second. */
+    /** How long to wait for the replicas' status. It is below the one-second timeout of health probes. */
     private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 
-    /** For so many election timeouts after its start, a host is not ready by a catalogue that no leader has confirmed. */
+    /**
+     * For this many election timeouts after its start, a host does not become ready unless a leader has confirmed its
+     * catalogue.
+     */
     private static final int CONFIRMATION_TIMEOUTS = 5;
 
     private static final String SERVES_ALONE = Phrase.GROUPS_SERVE_ALONE.words()
@@ -58,7 +64,11 @@ public final class HostHealth implements HostedGroups {
     /** The other hosts' latest reports. Empty unless this host's start has needed them and is still in progress. */
     private volatile ReplicaSurvey.Answers otherHosts = NO_ANSWERS;
 
-    /** @param patienceNanos how long a start waits for a replica that makes no progress */
+    /**
+     * Creates the health view of a host.
+     *
+     * @param patienceNanos how long a starting host waits for a replica that makes no progress
+     */
     public HostHealth(
             long host,
             Supplier<CatalogueState> catalogue,
@@ -81,7 +91,10 @@ public final class HostHealth implements HostedGroups {
         latest = new GroupSummary(host, List.of(), 0);
     }
 
-    /** Asks for the status until the host is first ready, so that its readiness does not depend on when others ask. */
+    /**
+     * Polls the status until the host is first ready, so that readiness does not depend on when others request the
+     * status.
+     */
     public void watchStart(LocalStatus root, World.Worker worker) {
         startNanos = timing.nanoTime();
         askUntilReady(root, worker);
@@ -126,7 +139,7 @@ public final class HostHealth implements HostedGroups {
 
     @Override
     public void addTo(RaftStatus root, long deadlineNanos, Reply<RaftStatus> reply) {
-        // In this order, so that the catalogue has the replicas that have ended the wait for copies.
+        // Read the catalogue second, so that it includes the replicas that ended the wait for missing copies.
         String missing = copies.unreadyReason();
         CatalogueState state = catalogue.get();
         long nowNanos = timing.nanoTime();
@@ -158,7 +171,7 @@ public final class HostHealth implements HostedGroups {
             readiness.onHostUnready();
             return root.activity().unreadyReason();
         }
-        // Unlike after other stops, the deployment must not go on to the next host.
+        // Stay unready if the application contradicts a log, so that a rolling deployment stops at this host.
         for (ReplicaSlot slot : replicas.slots()) {
             if (slot.contradictsLog()) {
                 return "its application contradicts the log of \"" + slot.name() + "\"; start the previous one";
@@ -191,7 +204,7 @@ public final class HostHealth implements HostedGroups {
         if (replica == null || slot == null || slot.isIdleByChoice()) {
             return false;
         }
-        // Its group counts on a replica for as long as that votes, also during a move.
+        // Wait for any replica that votes, even during a move, because its group depends on it.
         boolean votes = group.voters().contains(host);
         boolean knowsVoters = group.leader() != 0 && group.unreadyReason().isEmpty();
         return votes || (replica.leaving() ? !knowsVoters : row.target() != host);

@@ -11,7 +11,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The groups of a host as the recipients of each other's messages. Thread-safe. */
+/** Resolves a host's groups as the recipients of each other's messages. Thread-safe. */
 final class HostRecipients implements Recipients {
     private final Function<GroupRow, @Nullable Route> routes;
     private final LongSupplier clusterId;
@@ -19,7 +19,7 @@ final class HostRecipients implements Recipients {
     private final CatalogueEditor editor;
     private final BooleanSupplier mayDelete;
 
-    /** The last state that the host's replicas follow. */
+    /** The latest catalogue state that the host's replicas have been updated to. */
     private volatile CatalogueState catalogue = CatalogueState.EMPTY;
 
     HostRecipients(

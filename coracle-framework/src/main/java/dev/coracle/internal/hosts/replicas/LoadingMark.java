@@ -4,7 +4,10 @@ import dev.coracle.node.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The empty file {@code loading} in the directory of an arriving replica whose state has not yet fitted into the heap. Older versions ignore it. */
+/**
+ * An empty marker file, {@code loading}, that exists while a moved replica loads its state. If it exists at startup,
+ * the state may not have fit in the heap. Older versions ignore it.
+ */
 record LoadingMark(Disk disk, Path directory) {
     private static final String NAME = "loading";
 
@@ -12,12 +15,12 @@ record LoadingMark(Disk disk, Path directory) {
         try {
             return disk.exists(directory.resolve(NAME));
         } catch (IOException e) {
-            // The replica's start reports a directory that cannot be read.
+            // Ignore the error here. Starting the replica reports an unreadable directory.
             return false;
         }
     }
 
-    /** Not synced, since a full heap ends only the process. */
+    /** Creates the file. It is not synced, since a full heap crashes only the process and not the machine. */
     void set() throws IOException {
         disk.createDurably(directory);
         disk.open(directory.resolve(NAME), Disk.Mode.CREATE_OR_TRUNCATE).close();

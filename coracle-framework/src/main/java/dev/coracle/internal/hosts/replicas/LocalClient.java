@@ -4,8 +4,8 @@ import dev.coracle.internal.request.PendingRequests;
 import dev.coracle.internal.version.VersionGate;
 
 /**
- * The parts of a host's own client for one group.
+ * The components of a host's own client for one group.
  *
- * @param nonce for the ids of sessions, which the log index distinguishes within one group
+ * @param nonce a random number for session IDs; within a group, the log index makes them unique
  */
 public record LocalClient(PendingRequests requests, VersionGate gate, long nonce) {}

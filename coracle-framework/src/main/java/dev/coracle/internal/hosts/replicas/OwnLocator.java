@@ -26,7 +26,10 @@ import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallHandler;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the requests of a host's own client through the local replica while that runs, and otherwise through other hosts. */
+/**
+ * Routes the requests of a host's own client through the local replica while that is running, and otherwise through
+ * other hosts.
+ */
 final class OwnLocator extends HostLocator {
     private final ReplicaSlot slot;
     private final long ownHost;
@@ -53,20 +56,24 @@ final class OwnLocator extends HostLocator {
             attempt.failed(Replies.failure(Failure.Kind.NO_LEADER, slot.status().whyNotRunning()));
             return null;
         } else if (task instanceof DeliverTask deliver && deliver.delivery().recipientCluster() != row.clusterId()) {
-            // A host of level 7 would not refuse the messages.
+            // Refuse here, because a recipient's host at format level 7 would accept the messages.
             attempt.giveUp(Replies.refused("the recipient has been replaced"));
             return null;
         } else if (local == null || isAlwaysEncoded(task)) {
             return choose(attempt, nowNanos, row);
         } else if (task.kind() == CallKind.REQUIRE_VERSION || local.settings().service != null) {
-            // A client's task of this kind cannot be performed as it is, and a service must check each command.
+            // Use an encoded local call: a client's version task cannot run directly, and a service must check each
+            // command.
             return toHost(ownHost, peers.local(), row, true);
         }
         local.route().send(attempt, attempt.tryDeadlineNanos() - nowNanos);
         return null;
     }
 
-    /** These lack the leader's parts until they are decoded there. */
+    /**
+     * Returns whether a task must always be sent encoded, because it gets its leader-side dependencies only when it is
+     * decoded.
+     */
     private static boolean isAlwaysEncoded(LeaderTask<?> task) {
         return task instanceof QueryTask<?>
                 || task instanceof CallTask<?>
@@ -103,7 +110,7 @@ final class OwnLocator extends HostLocator {
                 : new ReplicaCalls(local.calls(), local.node(), slot.threads().queue(), () -> false);
     }
 
-    /** The local replica and the refusals of the others tell of the leader. */
+    /** Does nothing, because the leader is learned from the local replica and from other hosts' refusals. */
     @Override
     protected void lookUp() {}
 

@@ -8,7 +8,7 @@ import dev.coracle.internal.request.RequestOrigin;
 import dev.coracle.internal.request.Route;
 import org.jspecify.annotations.Nullable;
 
-/** A host's own client for a group as the origin of requests. */
+/** The {@link RequestOrigin} of a host's own client for one group. */
 record OwnOrigin(Route route, ReplicaSlot slot, NodeSlot host) implements RequestOrigin {
     @Override
     public <T extends @Nullable Object> Promise<T> newPromise() {

@@ -40,7 +40,7 @@ public record OwnProfile(
         HostFiles files,
         HeapGauge heap,
         BooleanSupplier awaitsVote) {
-    /** A shorter log is not worth a snapshot. */
+    /** The minimum log size for which a snapshot is taken to refine a size estimate. */
     private static final long MIN_LOG_BYTES = 4 << 10;
 
     public HostProfile get() {
@@ -175,7 +175,10 @@ public record OwnProfile(
         return part <= 0 ? 0 : Math.min(1, (double) part / whole);
     }
 
-    /** Why this host can take no replica at all, or the empty string. The heap is no reason, since its usage includes garbage. */
+    /**
+     * Returns why this host cannot take any replica, or the empty string if it can. The heap is not considered, since
+     * its usage includes garbage.
+     */
     private static String shortage(long freeDiskBytes) {
         return freeDiskBytes >= 0 && freeDiskBytes < Rooms.MIN_DISK_BYTES
                 ? "less than " + Rooms.text(Rooms.MIN_DISK_BYTES) + " of its disk are free"

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The place of a hosted replica whose group has not been created yet. Thread-safe. */
+/** A placeholder for a hosted replica whose group has not been created yet. Thread-safe. */
 public final class PendingReplica<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final Supplier<String> whyNotRunning;
     private final GroupEngine<?, ?, ?> root;
@@ -28,12 +28,15 @@ public final class PendingReplica<C, R extends @Nullable Object, S extends State
         stopped = started.thenCompose(GroupEngine::stopped).applyToEither(root.stopped(), reason -> reason);
     }
 
-    /** Null until the replica has started. */
+    /** Returns the replica, or null until it has started. */
     public @Nullable GroupEngine<C, R, S> engine() {
         return started.getNow(null);
     }
 
-    /** The host's root group, which has what all groups have in common. A group's first members have their hosts' ids. */
+    /**
+     * Returns the host's root group, which provides what all groups share. A group's initial members have the IDs of
+     * their hosts.
+     */
     public GroupEngine<?, ?, ?> root() {
         return root;
     }

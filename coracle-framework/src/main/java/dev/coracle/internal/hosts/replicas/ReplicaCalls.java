@@ -13,7 +13,9 @@ import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.function.BooleanSupplier;
 
-/** Serves the calls to a hosted replica. Commands go through the group's queue, since the application's code checks them. */
+/**
+ * Handles the calls to a hosted replica. Commands go through the group's queue, since application code validates them.
+ */
 public final class ReplicaCalls implements CallHandler {
     public static final String MEMBERS_FOLLOW_HOSTS =
             "the members of a hosted group follow its hosts: let a host join, leave or be removed instead";
@@ -23,7 +25,12 @@ public final class ReplicaCalls implements CallHandler {
     private final ApplicationQueue queue;
     private final BooleanSupplier inTransit;
 
-    /** @param inTransit whether the replica may stop at any moment, which would leave the outcome of a relayed request unknown */
+    /**
+     * Creates the call handler of a replica.
+     *
+     * @param inTransit whether the replica is being moved and may stop at any moment, which would leave the outcome of
+     *     a forwarded request unknown
+     */
     ReplicaCalls(GroupCalls group, NodeSlot node, ApplicationQueue queue, BooleanSupplier inTransit) {
         this.group = group;
         this.node = node;

@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** The contacts of a hosted group, which are those of its members' hosts. */
+/** Resolves the members of a hosted group to the addresses of their hosts. */
 record ReplicaContacts(GroupContacts hosts, GroupRow row) implements GroupContacts {
     @Override
     public String ownAddress() {
@@ -29,7 +29,7 @@ record ReplicaContacts(GroupContacts hosts, GroupRow row) implements GroupContac
         return addresses;
     }
 
-    /** The root group has connected the hosts. */
+    /** Does nothing, because the root group has already connected the hosts. */
     @Override
     public void connectRecorded() {}
 

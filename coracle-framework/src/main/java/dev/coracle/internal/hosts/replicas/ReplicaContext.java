@@ -20,10 +20,10 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * A host as one of its replicas sees it.
+ * The services that a host provides to one of its replicas.
  *
- * @param root the context of the root group, for what all groups have in common
- * @param assembled supplies the protocol once the replica is assembled
+ * @param root the root group's context, which provides what all groups share
+ * @param assembled supplies the membership protocol once the replica is assembled
  * @param network the group's view of the host's network
  */
 record ReplicaContext(
@@ -94,7 +94,7 @@ record ReplicaContext(
         network.close();
     }
 
-    /** The host sends backups, and ends them when it stops. */
+    /** Does nothing, because the host sends the backups and ends them when it stops. */
     @Override
     public void closeBackups() {}
 }

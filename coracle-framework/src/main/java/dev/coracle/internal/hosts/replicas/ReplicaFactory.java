@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Assembles and starts replicas from what the host lends them. Thread-safe. */
+/** Assembles and starts replicas, using the host's shared threads, storage and network. Thread-safe. */
 public final class ReplicaFactory {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -75,18 +75,25 @@ public final class ReplicaFactory {
     private final HostBudgets budgets;
     private final Consumer<GroupEngine<?, ?, ?>> onReplicaStarted;
 
-    /** The hosts, as this host's clients for all groups see them. */
+    /** The other hosts, shared by this host's clients for all groups. */
     private final Peers peers;
 
     private final ApplyGuard guard = new ApplyGuard();
 
-    /** Serves all groups without threads of their own, so that one task completes the futures of many. */
+    /**
+     * The dispatcher for all groups that have no threads of their own, so that one task can complete the futures of
+     * many groups.
+     */
     private final CallbackDispatcher sharedCallbacks;
 
-    /** Guarded by itself. */
+    /** The source of each replica's random number generator. Guarded by itself. */
     private final SplittableRandom random;
 
-    /** @param host the settings of the host, with the skipped entries of all groups */
+    /**
+     * Creates a host's replica factory.
+     *
+     * @param host the host's settings, including the skipped entries of all groups
+     */
     public ReplicaFactory(
             Settings<?, ?, ?> host,
             GroupEngine<?, ?, ?> rootGroup,
@@ -112,7 +119,7 @@ public final class ReplicaFactory {
         timer = rootResources.timer;
         clock = rootResources.timing.clock();
         random = new SplittableRandom(root.random().nextLong());
-        // All groups use these, also those that must not wait for the pool of the state machines.
+        // Use reserved threads, since these also serve groups that must not wait for the state machine pool.
         World.Threads shared = pools.forGroup("callbacks", true);
         sharedCallbacks = newCallbacks(shared);
         peers = new Peers(
@@ -125,7 +132,11 @@ public final class ReplicaFactory {
         return guard.protect(new CallbackDispatcher(threads, host.callbackExecutor));
     }
 
-    /** @param type null if this host does not have it */
+    /**
+     * Creates the threads and queues of a group.
+     *
+     * @param type the group's type, or null if this host does not have it
+     */
     GroupThreads threadsOf(String group, @Nullable TypeSettings<?, ?, ?> type) {
         boolean reserved = type != null && type.ownApplier();
         if (type != null && type.isService()) {
@@ -140,7 +151,10 @@ public final class ReplicaFactory {
                 new ApplicationQueue(threads.codecs(), timer));
     }
 
-    /** Warns of skipped entries that name no recorded group. A joining host may still learn of theirs. */
+    /**
+     * Logs a warning for each skipped entry whose group is not in the catalogue. A joining host may still learn of the
+     * group later.
+     */
     void warnOfStraySkips(CatalogueState state) {
         for (EntryName entry : host.skippedEntries) {
             if (state.groups().values().stream().noneMatch(row -> row.clusterId() == entry.clusterId())) {
@@ -152,7 +166,10 @@ public final class ReplicaFactory {
         }
     }
 
-    /** Starts a replica without waiting for it. If that fails, the result is stopping, and has the reason. */
+    /**
+     * Starts a replica without waiting for it. If the start fails, the result's lifecycle is stopping and has the
+     * reason.
+     */
     <C, R extends @Nullable Object, S extends StateMachine<C, R>> StartedReplica start(
             GroupRow row,
             ReplicaRow placed,
@@ -193,7 +210,7 @@ public final class ReplicaFactory {
                 engine.replica().footprint().setListener(arrival);
                 engine.transfers().reception().onStep(arrival::checkDisk);
             }
-            // A service, such as the store, must not lose its sessions to those of the application's groups.
+            // Exempt services such as the store, which must not lose their sessions to the application's groups.
             if (settings.service == null) {
                 ByteBudget.Share share = budgets.openSessions();
                 var unused = lifecycle.stopped().thenRun(share::close);
@@ -225,7 +242,10 @@ public final class ReplicaFactory {
         }
     }
 
-    /** All replicas share the journal. If one has lost acknowledged entries, the others may have forgotten their votes. */
+    /**
+     * Stops the whole host if a replica has lost acknowledged entries. All replicas share one journal, so the others
+     * may have lost their votes.
+     */
     private void stopHostIfOutdated(StopReason reason) {
         if (reason.cause() instanceof Check.LostEntriesException lost && !lost.isLeadersLoss()) {
             rootLifecycle.fail(lost);
@@ -262,7 +282,7 @@ public final class ReplicaFactory {
                 recipients);
     }
 
-    /** Creates a way from this host to a group's leader. */
+    /** Creates a route from this host to a group's leader. */
     Route newRoute(ReplicaSlot slot, NodeSlot rootNode) {
         ParkedAttempts parked = new ParkedAttempts();
         return new RemoteRoute(
@@ -273,7 +293,7 @@ public final class ReplicaFactory {
                 RemoteRoute.Limit.NONE);
     }
 
-    /** Creates the parts of this host's client for a group. */
+    /** Creates the components of this host's client for a group. */
     LocalClient newClient(ReplicaSlot slot, Settings<?, ?, ?> type, NodeSlot rootNode) {
         Route route = newRoute(slot, rootNode);
         return new LocalClient(
@@ -287,12 +307,12 @@ public final class ReplicaFactory {
                 newRandom().nextLong());
     }
 
-    /** The id of the hosts' cluster. */
+    /** Returns the ID of the cluster of hosts. */
     long clusterId() {
         return root.identity().clusterId();
     }
 
-    /** Whether the hosts require a version. */
+    /** Returns whether the cluster of hosts requires at least the given version. */
     boolean requires(Version version) {
         return root.versions().required().covers(version);
     }

@@ -8,16 +8,16 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What a host tells about its replica of a group that is to be recovered.
+ * A host's report on its replica of a group that is to be recovered.
  *
- * @param clusterId that of the group in its catalogue
- * @param mayBeDamaged whether it has stopped for a reason that may lie in its files
- * @param last the end of its log
- * @param voters their member ids; empty if it has not run
- * @param doubt why the group cannot go on from its files at present; empty if they have been read, and are sound
- * @param source the source of its events; 0 if it has none, or the host does not know it
- * @param commit how far its log is known to be committed
- * @param outgoing the earlier voters, while a change needs a majority of them too; empty otherwise, or if the host does not tell
+ * @param clusterId the group's cluster ID in the host's catalogue
+ * @param mayBeDamaged whether the replica has stopped for a reason that may be damage to its files
+ * @param last the last entry of the replica's log
+ * @param voters the member IDs of the voters; empty if the replica has not run
+ * @param doubt why the group cannot currently be recovered from this replica; empty if its files were verified
+ * @param source the source ID of the group's events; 0 if it has none or the host does not know it
+ * @param commit the replica's commit index
+ * @param outgoing the outgoing voters of a joint configuration; empty otherwise, or if the host does not report them
  */
 public record ReplicaFacts(
         long clusterId,
@@ -29,7 +29,7 @@ public record ReplicaFacts(
         long source,
         long commit,
         List<Long> outgoing) {
-    /** Of a host without a replica. */
+    /** The facts of a host that has no replica of the group. */
     public static final ReplicaFacts NONE =
             new ReplicaFacts(0, false, 0, new EntryId(0, 0), List.of(), "", 0, 0, List.of());
 
@@ -37,7 +37,10 @@ public record ReplicaFacts(
         return new ReplicaFacts(clusterId, mayBeDamaged, term, last, voters, text, source, commit, outgoing);
     }
 
-    /** Whether these members cannot elect this replica, nor commit for it. False if its voters are not known. */
+    /**
+     * Returns whether the given members are too few for a majority in this replica's configuration. False if its voters
+     * are unknown.
+     */
     public boolean lacksMajority(List<Long> members) {
         return Stream.of(voters, outgoing)
                 .anyMatch(half -> !half.isEmpty()

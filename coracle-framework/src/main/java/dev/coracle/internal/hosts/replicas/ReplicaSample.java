@@ -7,11 +7,11 @@ import dev.coracle.internal.status.Symptoms;
 import java.util.List;
 
 /**
- * One look at a replica.
+ * The status of a replica at one moment.
  *
- * @param placed whether the replica should follow a leader now, so that anything else deserves a warning
- * @param silent whether the replica runs, but has not told its status
- * @param progress changes whenever the replica stores, applies or restores something
+ * @param placed whether the replica is expected to have a leader now, so that it deserves a warning otherwise
+ * @param silent whether the replica is running but has not reported its status
+ * @param progress a value that changes whenever the replica stores, applies or restores something
  */
 public record ReplicaSample(ReplicaReport report, boolean placed, boolean silent, long progress, List<Usage> usage) {
     public GroupStatus status() {
@@ -22,12 +22,12 @@ public record ReplicaSample(ReplicaReport report, boolean placed, boolean silent
         return status().state() == GroupStatus.State.STOPPED;
     }
 
-    /** Whether it should follow a leader, and does not. */
+    /** Returns whether the replica is expected to have a leader, but knows none. */
     boolean isLeaderless() {
         return placed && !hasStopped() && status().leader() == 0;
     }
 
-    /** Whether it knows a leader, but is not ready or does not vote yet. */
+    /** Returns whether the replica knows a leader, but is not ready or is not a voter yet. */
     boolean isBehind(long host) {
         return placed && status().leader() != 0 && !isCaughtUp(host);
     }
@@ -38,7 +38,7 @@ public record ReplicaSample(ReplicaReport report, boolean placed, boolean silent
                 && status().voters().contains(host);
     }
 
-    /** Why it is not {@linkplain #isCaughtUp caught up}. */
+    /** Returns the reason why the replica is not {@linkplain #isCaughtUp caught up}. */
     String delay() {
         if (hasStopped()) {
             return Symptoms.ofReplica(status().problem().orElse(""));

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The slots of all groups that a host declares or that its catalogue records. Thread-safe. */
+/** Holds a {@link ReplicaSlot} for each group that this host declares or that the catalogue records. Thread-safe. */
 public final class ReplicaSet {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
@@ -47,22 +47,25 @@ public final class ReplicaSet {
     private final KnownTypes types;
     private final Consumer<Dropped.Stop> reports;
 
-    /** By name. Changed while synchronized, like the two maps below. */
+    /** All slots, by group name. Modified only while synchronized, like the two maps below. */
     private final NavigableMap<String, ReplicaSlot> slots = new ConcurrentSkipListMap<>();
 
-    /** The slots apart from those whose groups run on other hosts only. */
+    /** The slots by group name, except those of groups that run only on other hosts. */
     private final NavigableMap<String, ReplicaSlot> own = new ConcurrentSkipListMap<>();
 
-    /** The slots of deleted groups until their replicas are dropped, by the id of the group. */
+    /** The slots of deleted groups whose replicas have not been dropped yet, by group ID. */
     private final Map<Long, ReplicaSlot> ending = new ConcurrentSkipListMap<>();
 
-    /** The ids of the pending deletions that this host has reported, or is about to. The root group's worker only. */
+    /**
+     * The IDs of the deleted groups whose stop this host has reported or is about to report. Used only on the root
+     * group's worker.
+     */
     private final Set<Long> reported = new HashSet<>();
 
-    /** Guarded by this. */
+    /** Whether the host is stopping. Guarded by {@code this}. */
     private boolean closed;
 
-    /** The last state of the catalogue that was followed; null before the first. The root group's worker only. */
+    /** The last catalogue state that was processed, or null before the first. Used only on the root group's worker. */
     private @Nullable CatalogueState followed;
 
     /** Creates the slots of the declared groups. */
@@ -89,7 +92,10 @@ public final class ReplicaSet {
         return slot;
     }
 
-    /** Runs the replicas that a state of the catalogue places here, and drops all others. Called on the root group's worker. */
+    /**
+     * Starts the replicas that a catalogue state places on this host, and drops all others. Called on the root group's
+     * worker.
+     */
     public synchronized void follow(CatalogueState state) throws StorageException {
         if (closed) {
             return;
@@ -126,7 +132,7 @@ public final class ReplicaSet {
         }
     }
 
-    /** Returns {@link ReplicaSlot#down}. */
+    /** Removes the slot of a deleted group and stops its replica. Returns {@link ReplicaSlot#down}. */
     private CompletableFuture<List<Long>> end(GroupRow deleted) {
         ReplicaSlot slot = Objects.requireNonNull(slots.remove(deleted.name()));
         ending.put(deleted.id(), slot);
@@ -150,7 +156,10 @@ public final class ReplicaSet {
         }
     }
 
-    /** A replica that has not run since this host's start is reported at once. */
+    /**
+     * Reports to the catalogue when replicas of deleted groups have stopped. One that has not run since this host
+     * started is reported immediately.
+     */
     private void reportDrops(Deletions deletions, Map<Long, CompletableFuture<List<Long>>> downs) {
         Set<Long> awaited = new HashSet<>();
         for (Deletion deletion : deletions.pending().values()) {
@@ -164,7 +173,10 @@ public final class ReplicaSet {
         reported.retainAll(awaited);
     }
 
-    /** The host's way to a group's leader; null unless the host has followed that group's row, and the group is not deleted. */
+    /**
+     * Returns this host's route to a group's leader, or null if the host has not processed the group's row yet, or the
+     * group is deleted.
+     */
     public @Nullable Route routeTo(GroupRow group) {
         ReplicaSlot slot = slots.get(group.name());
         GroupRow row = slot == null ? null : slot.row();
@@ -173,35 +185,38 @@ public final class ReplicaSet {
                 : slot.clients().route(() -> factory.newRoute(slot, root));
     }
 
-    /** Reports the declared groups that do not exist as stopped. */
+    /** Marks the declared groups that do not exist as stopped, with the given reason. */
     public void refuseMissing(String reason) {
         LOG.error("the declared groups cannot be created: {}", reason);
         slots.values().forEach(slot -> slot.refuseIfMissing(reason));
     }
 
-    /** Null if the group is neither declared nor recorded. */
+    /** Returns a group's slot, or null if the group is neither declared nor in the catalogue. */
     public @Nullable ReplicaSlot slot(String name) {
         return slots.get(name);
     }
 
-    /** Null unless the name still belongs to the group with that id. */
+    /** Returns a group's slot, or null unless the name still belongs to the group with the given ID. */
     public @Nullable ReplicaSlot slot(String name, long id) {
         ReplicaSlot slot = slots.get(name);
         GroupRow row = slot == null ? null : slot.row();
         return row != null && row.id() == id ? slot : null;
     }
 
-    /** All slots, in the order of their names. */
+    /** Returns all slots, sorted by group name. */
     public List<ReplicaSlot> slots() {
         return List.copyOf(slots.values());
     }
 
-    /** The slots apart from those whose groups run on other hosts only. */
+    /** Returns the slots, except those of groups that run only on other hosts. */
     public List<ReplicaSlot> own() {
         return List.copyOf(own.values());
     }
 
-    /** Whether a group may send messages. Its replica here may lag, so its type decides, or without that the cluster's level. */
+    /**
+     * Returns whether any group may send messages. Local replicas may lag, so this also checks the types, and for
+     * unknown types the cluster's format level.
+     */
     public boolean hasEffects() {
         return types.hasEffects()
                 || (factory.requires(Version.EFFECTS) && hasUnknownTypes())
@@ -211,18 +226,24 @@ public final class ReplicaSet {
                                 && engine.effects().state().origin().hasBegun());
     }
 
-    /** Whether groups have been created, deleted, restored or placed at run time, or this host has a type for creating them. */
+    /**
+     * Returns whether the set of groups may change: groups have been created, deleted, restored or placed at run time,
+     * or this host has a type for creating them.
+     */
     public boolean areChanging() {
         return factory.requires(Version.PLACEMENT)
                 || types.replicas().keySet().stream().anyMatch(types::isRegistered);
     }
 
-    /** Whether the catalogue has a group of a type that this host lacks, and so cannot judge. */
+    /** Returns whether the catalogue has a group whose type this host does not have. */
     public boolean hasUnknownTypes() {
         return slots.values().stream().anyMatch(ReplicaSlot::lacksType);
     }
 
-    /** Null unless the group's replica {@linkplain ReplicaSlot#serving serves}. */
+    /**
+     * Returns a group's source for a consistent backup, or null unless its local replica is
+     * {@linkplain ReplicaSlot#serving serving}.
+     */
     public @Nullable CutSource cutSource(String name, long id) {
         ReplicaSlot slot = id == 0 ? slot(name) : slot(name, id);
         GroupEngine<?, ?, ?> engine = slot == null ? null : slot.serving();
@@ -235,23 +256,26 @@ public final class ReplicaSet {
                 : engine.cutSource(files.keep(replica.key()));
     }
 
-    /** Creates the parts of this host's client for a group. */
+    /** Creates the components of this host's client for a group. */
     public LocalClient newClient(ReplicaSlot slot, TypeSettings<?, ?, ?> type) {
         return factory.newClient(slot, type.template(), root);
     }
 
-    /** Completes when the replicas that have been placed so far have restored their snapshots, or are down. */
+    /** Returns a future that completes when all replicas placed so far have restored their snapshots or stopped. */
     public CompletableFuture<?> restored() {
         return forAll(slot -> slot.after(StartedReplica::restored));
     }
 
-    /** Completes when the replicas that have been placed so far vote, or are down. It does not wait for moves. */
+    /**
+     * Returns a future that completes when all replicas placed so far are voters or have stopped. It does not wait for
+     * moves.
+     */
     public CompletableFuture<?> promoted() {
         return forAll(slot -> slot.after(
                 replica -> slot.isPlaced() ? replica.promoted() : CompletableFuture.completedFuture(Done.DONE)));
     }
 
-    /** Hands all leaderships over at once. */
+    /** Hands over the leadership of all groups concurrently. */
     public CompletableFuture<?> handOver() {
         return forAll(slot -> {
             GroupEngine<?, ?, ?> running = slot.running();
@@ -261,7 +285,7 @@ public final class ReplicaSet {
         });
     }
 
-    /** Stops all replicas for good. The future completes when they are down. */
+    /** Stops all replicas permanently. The future completes when they are down. */
     public synchronized CompletableFuture<?> close(StopReason reason) {
         closed = true;
         return CompletableFuture.allOf(Stream.concat(slots.values().stream(), ending.values().stream())

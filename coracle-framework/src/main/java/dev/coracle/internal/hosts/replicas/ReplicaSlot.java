@@ -29,8 +29,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The place of one group on this host. It starts, stops and drops the group's replica as the catalogue's row changes. It does
- * so on a worker of its own, since it calls the application and reads files. Thread-safe.
+ * Manages this host's replica of one group: it starts, stops and drops the replica as the group's catalogue row
+ * changes. That runs on a dedicated worker, since it calls application code and reads files. Thread-safe.
  */
 public final class ReplicaSlot {
     private static final long RESTART_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -45,31 +45,37 @@ public final class ReplicaSlot {
     private final World.Worker worker;
     private final SlotClients clients = new SlotClients();
 
-    /** Null if this host does not have the group's type. */
+    /** The settings for starting the replica, or null if this host does not have the group's type. */
     private final @Nullable GroupPlan plan;
 
-    /** Null until the catalogue has the group. */
+    /** The group's catalogue row, or null until the catalogue has the group. */
     private volatile @Nullable GroupRow row;
 
-    /** Changed only by the worker. */
+    /** The state of the replica. Modified only on the worker. */
     private volatile SlotState state = new SlotState.Vacant();
 
-    /** Null unless somebody waits for the next start. Guarded by this. */
+    /** The future for the replica's next start, or null if nobody is waiting for it. Guarded by {@code this}. */
     private @Nullable CompletableFuture<GroupEngine<?, ?, ?>> nextStart;
 
-    /** Whether the catalogue has deleted the group. A successor of its name gets another slot. */
+    /** Whether the catalogue has deleted the group. A new group with the same name gets a new slot. */
     private volatile boolean deleted;
 
-    /** Whether the last replica has contradicted the log before it could vote, and was dropped with its move. Changed only by the worker. */
+    /**
+     * Whether the previous replica contradicted the log before it became a voter, and was dropped when its move was
+     * undone. Modified only on the worker.
+     */
     private volatile boolean hasContradicted;
 
-    /** After the deletion: completes when the replica is down, with the voters that it knew. */
+    /** Completes when the replica of a deleted group is down, with the voters that it last knew. */
     private final CompletableFuture<List<Long>> down = new CompletableFuture<>();
 
-    /** After the deletion: completes when its files are dropped too. */
+    /** Completes when the files of a deleted group's replica have been dropped. */
     private final CompletableFuture<Done> dropped = new CompletableFuture<>();
 
-    /** Guarded by this, as is the assembly of a replica, so that none starts after the host has waited for them all. */
+    /**
+     * Whether the host is stopping. Guarded by {@code this}, which also guards starting a replica, so that none starts
+     * after the host has waited for all of them.
+     */
     private boolean closed;
 
     ReplicaSlot(
@@ -90,7 +96,7 @@ public final class ReplicaSlot {
                 .worker("coracle-start-" + name, thrown -> refuse(ApplicationCode.describe(thrown), thrown));
     }
 
-    /** Called with each state of the catalogue that has the group. */
+    /** Updates the replica to match the group's row. Called with each catalogue state that has the group. */
     void follow(GroupRow current) {
         if (!current.equals(row)) {
             row = current;
@@ -98,7 +104,7 @@ public final class ReplicaSlot {
         }
     }
 
-    /** Stops the replica for good, and drops it. The future completes when that is done. */
+    /** Stops the replica permanently and deletes its files. The future completes when both are done. */
     CompletableFuture<Done> delete() {
         deleted = true;
         worker.execute(this::update);
@@ -118,7 +124,7 @@ public final class ReplicaSlot {
             return;
         }
         if (ends) {
-            // The slot may not have got as far as to start a replica that has files from an earlier run.
+            // Also drop files from an earlier run, for which this slot may not have started a replica yet.
             Optional.ofNullable(current.replicaOn(host))
                     .filter(last -> old == null || last.key() != old.key())
                     .ifPresent(this::drop);
@@ -129,7 +135,7 @@ public final class ReplicaSlot {
         }
 
         if (state.placed() == null) {
-            // This also ends a refusal to create the group.
+            // This also clears an earlier failure to create the group.
             state = wanted == null ? new SlotState.Vacant() : firstState(current, wanted);
         } else if (state instanceof SlotState.GivenUp && !current.isMoving(host)) {
             state = state.withoutProblem();
@@ -148,8 +154,8 @@ public final class ReplicaSlot {
     }
 
     /**
-     * Stops a replica that the catalogue has forgotten, and drops it if it is down. Otherwise updates again later. The survivor of a
-     * recovery leaves its files to its successor.
+     * Stops a replica that the catalogue no longer lists. If it is down, drops its files and returns true; otherwise
+     * schedules another update. The survivor of a recovery keeps its files for its successor.
      */
     private boolean maybeEnd(ReplicaRow old, @Nullable ReplicaRow successor, boolean ends) {
         StartedReplica last = state.started();
@@ -229,19 +235,22 @@ public final class ReplicaSlot {
             var unused =
                     replica.storage().released().thenRun(() -> worker.execute(() -> release(replica, reason.text())));
         } else if (replica.lifecycle().suspectsFiles() && FailureAdvice.isTemporary(reason.cause())) {
-            // A supervisor would restart a single member that has failed in this way. Nobody does that for a replica.
+            // Restart after a temporary failure, as a supervisor would restart a standalone member.
             worker.schedule(() -> restart(new CompletableFuture<>()), RESTART_PAUSE_NANOS);
         }
     }
 
-    /** Frees the heap of a replica that was given up. Undoing its move needs a majority of the hosts, and may take long. */
+    /**
+     * Frees the heap of an aborted replica without waiting for its move to be undone, which needs a majority of the
+     * hosts and may take long.
+     */
     private void release(StartedReplica replica, String reason) {
         if (state instanceof SlotState.Started last && last.started().equals(replica)) {
             state = new SlotState.GivenUp(last.placed(), reason);
         }
     }
 
-    /** Completes with the replica that runs now, or else with the next that starts. */
+    /** Returns a future that completes with the running replica, or with the next one that starts. */
     public synchronized CompletableFuture<GroupEngine<?, ?, ?>> whenRunning() {
         CompletableFuture<GroupEngine<?, ?, ?>> future =
                 Objects.requireNonNullElseGet(nextStart, CompletableFuture::new);
@@ -258,7 +267,7 @@ public final class ReplicaSlot {
         }
     }
 
-    /** Records why the group will not be created, unless it exists. */
+    /** Records why the group cannot be created. Does nothing if it already exists. */
     void refuseIfMissing(String reason) {
         worker.execute(() -> {
             if (row == null) {
@@ -267,13 +276,16 @@ public final class ReplicaSlot {
         });
     }
 
-    /** Records and logs why the replica does not start. */
+    /** Records and logs why the replica cannot start. */
     private void refuse(String reason, @Nullable Throwable cause) {
         state = state.withProblem(reason);
         new MemberLog(name).error("its replica does not start: {}", reason, cause);
     }
 
-    /** Starts the replica again if it has stopped. Completes with the reason why it does not run, if there is one. */
+    /**
+     * Restarts the replica if it has stopped. The future completes with the reason if it is still not running, and is
+     * otherwise empty.
+     */
     public CompletableFuture<Optional<String>> restart() {
         CompletableFuture<Optional<String>> outcome = new CompletableFuture<>();
         var unused = dropped.thenRun(() -> outcome.complete(Optional.of(status().whyNotRunning())));
@@ -304,7 +316,10 @@ public final class ReplicaSlot {
                         outcome.complete(running() == null ? Optional.of(status().whyNotRunning()) : Optional.empty()));
     }
 
-    /** Completes when the replica that the last row wants here has restored its snapshot, or will not. */
+    /**
+     * Returns a future that completes when the replica that the current row places here has restored its snapshot, or
+     * has failed to start.
+     */
     public CompletableFuture<?> whenStarted() {
         CompletableFuture<Done> reached = new CompletableFuture<>();
         worker.execute(() -> awaitStart(reached));
@@ -320,14 +335,17 @@ public final class ReplicaSlot {
         } else if (last != null
                 && last.lifecycle().stopped().isDone()
                 && !last.storage().released().isDone()) {
-            // The machine of its predecessor hangs.
+            // Stop waiting: the previous replica's state machine hangs, so this one cannot start.
             reached.complete(Done.DONE);
         } else {
             worker.schedule(() -> awaitStart(reached), START_POLL_NANOS);
         }
     }
 
-    /** Completes when the rows so far have been followed, and the replica, if there is one, has reached a stage. */
+    /**
+     * Returns a future that completes when all rows so far have been processed and the replica, if there is one, has
+     * reached the given stage.
+     */
     CompletableFuture<Done> after(Function<StartedReplica, CompletableFuture<?>> stage) {
         CompletableFuture<Done> reached = new CompletableFuture<>();
         worker.execute(() -> {
@@ -341,7 +359,7 @@ public final class ReplicaSlot {
         return reached;
     }
 
-    /** Stops the replica for good. The future completes when it is down. */
+    /** Stops the replica permanently. The future completes when it is down. */
     synchronized CompletableFuture<?> close(StopReason reason) {
         closed = true;
         worker.close();
@@ -353,18 +371,21 @@ public final class ReplicaSlot {
         return last.lifecycle().stopped();
     }
 
-    /** The replica; null unless it runs. */
+    /** Returns the replica, or null if it is not running. */
     public @Nullable GroupEngine<?, ?, ?> running() {
         StartedReplica last = state.started();
         return last == null || last.lifecycle().hasStopped() ? null : last.engine();
     }
 
-    /** The replica; null unless it runs, or if it is {@linkplain #isInTransit in transit}. */
+    /** Returns the replica, or null if it is not running or is {@linkplain #isInTransit in transit}. */
     public @Nullable GroupEngine<?, ?, ?> serving() {
         return isInTransit() ? null : running();
     }
 
-    /** Whether the replica is being moved here or away, and does not lead. It may then lag, or stop at any moment. */
+    /**
+     * Returns whether the replica is being moved to or from this host and is not the leader. It may then lag, or stop
+     * at any moment.
+     */
     private boolean isInTransit() {
         GroupRow current = row;
         return current != null && current.isMoving(host) && !leads();
@@ -375,14 +396,17 @@ public final class ReplicaSlot {
         return engine != null && engine.node().leader() == engine.node().id();
     }
 
-    /** Whether this host's application contradicts the group's log. Undoing the move that has shown it changes nothing about that. */
+    /**
+     * Returns whether this host's application contradicts the group's log. That stays true after the move that revealed
+     * it is undone.
+     */
     boolean contradictsLog() {
         return status().contradictsLog() || hasContradicted;
     }
 
     /**
-     * Whether the replica does not run although nothing has failed: the application has closed it, or this host has never had the
-     * group's type, as during the rollout of a release that adds the type.
+     * Returns whether the replica is not running although nothing has failed: the application closed it, or this host
+     * has never had the group's type, as during the rollout of a release that adds the type.
      */
     boolean isIdleByChoice() {
         StartedReplica last = state.started();
@@ -394,13 +418,13 @@ public final class ReplicaSlot {
         return plan == null;
     }
 
-    /** False if the group runs on other hosts only. */
+    /** Returns false if the group runs only on other hosts. */
     public boolean concernsHost() {
         GroupRow current = row;
         return current == null || current.concerns(host);
     }
 
-    /** What the node of the last start has published last; null if none has run. */
+    /** Returns the latest view that the most recently started Raft node published, or null if none has run. */
     @Nullable
     NodeView lastView() {
         StartedReplica last = state.started();
@@ -409,13 +433,13 @@ public final class ReplicaSlot {
         return node == null ? null : node.view();
     }
 
-    /** The member ids of the voters in that view. */
+    /** Returns the member IDs of the voters in {@link #lastView}. */
     List<Long> lastVoters() {
         NodeView view = lastView();
         return view == null ? List.of() : view.configuration().voters();
     }
 
-    /** What a recovery needs to know. */
+    /** Returns the facts about this replica that a recovery needs. */
     public ReplicaFacts facts() {
         GroupRow current = row;
         ReplicaRow replica = replicaRow();
@@ -434,7 +458,7 @@ public final class ReplicaSlot {
                         view == null ? List.of() : view.configuration().votersOutgoing());
     }
 
-    /** Whether the replica runs, and has entries that are not on its disk yet. */
+    /** Checks whether the replica is running and has entries that are not yet on disk. */
     public CompletableFuture<Boolean> hasUnwrittenEntries(long deadlineNanos) {
         GroupEngine<?, ?, ?> engine = running();
         RaftNode node = engine == null ? null : engine.node().get();
@@ -461,7 +485,7 @@ public final class ReplicaSlot {
         return deleted;
     }
 
-    /** Whether the catalogue wants a replica here, and is not still moving it. */
+    /** Returns whether the catalogue places a replica on this host that is neither arriving nor leaving. */
     boolean isPlaced() {
         GroupRow current = row;
         ReplicaRow replica = replicaRow();
@@ -490,7 +514,7 @@ public final class ReplicaSlot {
         return name;
     }
 
-    /** The name of the group's type, as recorded or declared. */
+    /** Returns the name of the group's type, from the catalogue or else from the declaration. */
     public String type() {
         GroupRow current = row;
         return current != null
