@@ -42,12 +42,12 @@ public final class ActivityCounters {
         }
     }
 
-    /** Thread-safe. */
+    /** Counts a failed command. Thread-safe. */
     public void commandFailed(RaftException.Kind kind) {
         failedCommands.incrementAndGet(kind.ordinal());
     }
 
-    /** Thread-safe. */
+    /** Counts a failed read. Thread-safe. */
     public void readFailed() {
         failedReads.incrementAndGet();
     }

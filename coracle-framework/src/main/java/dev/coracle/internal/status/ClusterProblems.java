@@ -17,7 +17,9 @@ public final class ClusterProblems {
     /** The number of entries by which a healthy member may lag. */
     private static final long MAX_HEALTHY_LAG = 1_000;
 
-    /** With less free space, a disk may fill up before an operator can react. */
+    /**
+     * The free disk space below which a problem is reported, since the disk may fill up before an operator can react.
+     */
     private static final long MIN_FREE_BYTES = 1L << 30;
 
     private static final String UNSERVED = "groups that no host serves as their leader, so that their requests fail: ";
@@ -29,7 +31,7 @@ public final class ClusterProblems {
         this.reports = reports;
     }
 
-    /** The problems, most severe first; empty for a healthy cluster. */
+    /** Returns the cluster's problems, most severe first, or an empty list if it is healthy. */
     public static List<String> of(List<MemberReport> reports) {
         ClusterProblems problems = new ClusterProblems(reports);
         if (!problems.maybeReportOutageOfHosts()) {
@@ -49,7 +51,10 @@ public final class ClusterProblems {
                 .orElse(Vitals.UNKNOWN);
     }
 
-    /** Groups on some of the hosts can serve while the hosts have no leader. A learner goes on naming the last one. */
+    /**
+     * Reports the case in which the root group has no leader but some groups still serve, and returns whether it
+     * applies. Learners are ignored, since they keep naming the last leader.
+     */
     private boolean maybeReportOutageOfHosts() {
         int groups = reports.stream()
                 .mapToInt(report -> report.groups().groups())

@@ -22,25 +22,29 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** The reply to {@code CallKind.HOST_STATUS}. Later versions may add bytes after each group, and behind the list of assigned groups, which older versions leave out if it is empty. */
+/**
+ * Sends the {@code CallKind.HOST_STATUS} call, and encodes and decodes its response. Later versions may append fields
+ * to each group and after the list of assigned groups. Older versions omit that list if it is empty.
+ */
 public final class HostStatusCall {
-    /** By their numbers on the wire. Only append to this list. */
+    /** The states, indexed by their numbers on the wire. Only append to this list. */
     private static final List<GroupStatus.State> STATES =
             List.of(GroupStatus.State.STARTING, GroupStatus.State.RUNNING, GroupStatus.State.STOPPED);
 
     private HostStatusCall() {}
 
     /**
-     * A group that runs on some of the hosts.
+     * A group that runs on only some of the hosts.
      *
-     * @param replicas how many it should have
+     * @param replicas the number of replicas that the group should have
      */
     public record Assigned(String name, int replicas, List<Long> hosts) {}
 
     /**
-     * The content of a reply.
+     * The content of a response.
      *
-     * @param assigned all such groups, also those that run elsewhere, of which no replica may be left to answer
+     * @param assigned all groups that run on only some hosts, including those that run elsewhere, since none of their
+     *     replicas may be left to report them
      */
     public record Content(long id, List<Member> hosts, List<ReplicaReport> replicas, List<Assigned> assigned) {
         public static Content of(long id, List<Member> hosts, List<ReplicaReport> replicas, CatalogueState catalogue) {
@@ -63,7 +67,7 @@ public final class HostStatusCall {
         }
     }
 
-    /** Asks a host. See {@link Calls#send} for the cluster id. */
+    /** Requests a host's status. See {@link Calls#send} for the meaning of the cluster ID. */
     public static CompletableFuture<Content> ask(
             Caller caller, long clusterId, long host, String address, Duration timeout) {
         return Calls.send(caller, clusterId, address, CallKind.HOST_STATUS, new byte[0], timeout)
@@ -138,7 +142,7 @@ public final class HostStatusCall {
         List<Long> voters = in.ids("voters");
         int tolerated = in.int32("toleratedFailures");
         Optional<String> problem = Optional.of(in.text("problem")).filter(text -> !text.isEmpty());
-        // The replies of older versions end here.
+        // The responses of older versions end here.
         boolean newer = in.hasMore();
         List<String> warnings = new ArrayList<>();
         for (int i = newer ? in.count("warnings", Integer.BYTES) : 0; i > 0; i--) {

@@ -6,22 +6,22 @@ import dev.coracle.Usage;
 import dev.coracle.node.Reply;
 import java.util.List;
 
-/** What the groups of a host add to its status and its report as a member of the root group. Thread-safe. */
+/** Adds information about a host's groups to the status and report of its root group member. Thread-safe. */
 public interface HostedGroups {
-    /** For a member that runs no other groups. */
+    /** The instance for a member that is not a host, and so adds nothing. */
     HostedGroups NONE = new HostedGroups() {};
 
-    /** Replies by the deadline with the status, the warnings of the groups, and whether the host still waits for them. */
+    /** Adds the groups' warnings and readiness to a status, and replies with the result by the deadline. */
     default void addTo(RaftStatus status, long deadlineNanos, Reply<RaftStatus> reply) {
         reply.done(status);
     }
 
-    /** As of the last status. */
+    /** Returns the counts of the host's groups, as of the last status request. */
     default GroupCounts counts() {
         return GroupCounts.UNKNOWN;
     }
 
-    /** As of the last status. */
+    /** Returns the groups' usage of their limits, as of the last status request. */
     default List<Usage> usage() {
         return List.of();
     }

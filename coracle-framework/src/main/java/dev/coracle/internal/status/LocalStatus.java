@@ -38,7 +38,7 @@ public final class LocalStatus {
     private final Supplier<HostedGroups> groups;
     private final BooleanSupplier lacksVote;
 
-    /** Why the member's effects keep it unready; empty if they do not. */
+    /** Supplies the reason why the member's effects keep it unready, or the empty string if they do not. */
     private final Supplier<String> effectsReason;
 
     private final Heap heap;
@@ -110,7 +110,10 @@ public final class LocalStatus {
         }));
     }
 
-    /** Until a joiner votes, its cluster may have one voter too few to lose the next. */
+    /**
+     * Returns why the member is not ready, or the empty string. A joiner is not ready until it votes, since its cluster
+     * may not survive the loss of another voter until then.
+     */
     private String unreadyReason(NodeStatus status) {
         String reason = status.unreadyReason().isEmpty() ? effectsReason.get() : status.unreadyReason();
         return reason.isEmpty() && lacksVote.getAsBoolean() ? "it has joined, and does not vote yet" : reason;
@@ -140,19 +143,19 @@ public final class LocalStatus {
                 groups.get().counts());
     }
 
-    /** The size of this member's own state against its limits. Does not block. */
+    /** Returns the size of this member's state relative to its limits. Does not block. */
     public List<Usage> usage() {
         return usage.get();
     }
 
-    /** Whether the member has lost its leader so recently that an ordinary leadership transfer explains it. */
+    /** Returns whether the member lost its leader so recently that an ordinary leadership transfer may explain it. */
     public boolean isBetweenLeaders(RaftStatus status) {
         return status.leader() == RawNode.NONE
                 && status.activity().leaderChanges() > 0
                 && timing.nanoTime() - counters.leaderSinceNanos() < timing.electionNanos() / 2;
     }
 
-    /** The time since this member learned of the current leader. */
+    /** Returns the time since this member learned of the current leader. */
     private Duration leaderFor() {
         return node.leader() == RawNode.NONE
                 ? Duration.ZERO

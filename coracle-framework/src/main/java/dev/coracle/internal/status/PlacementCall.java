@@ -11,7 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
 
-/** The reply to {@code CallKind.PLACEMENT}. Later versions may add bytes after each element of a list, and at the end. */
+/**
+ * Encodes and decodes the response to {@code CallKind.PLACEMENT}. Later versions may append fields to each list
+ * element, and at the end.
+ */
 public final class PlacementCall {
     private interface Reader<T> {
         T read(ByteReader in) throws MalformedException;

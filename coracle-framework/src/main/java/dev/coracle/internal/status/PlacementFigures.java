@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The {@link PlacementDetails} as values, with their bytes. */
+/** Implements {@link PlacementDetails} as a record, with its binary encoding. */
 public record PlacementFigures(
         Map<Long, Room> rooms,
         Map<String, Size> sizes,
@@ -18,10 +18,10 @@ public record PlacementFigures(
         Map<String, List<String>> zonesAtRisk,
         List<String> warnings)
         implements PlacementDetails {
-    /** What an older host reports. */
+    /** Empty details, used for an older host that reports none. */
     public static final PlacementFigures NONE = new PlacementFigures(Map.of(), Map.of(), Map.of(), Map.of(), List.of());
 
-    /** See {@link Room}. */
+    /** A host's heap and disk capacity. Implements {@link Room}. */
     public record HostRoom(long heapBytes, long usedHeapBytes, long freeDiskBytes) implements Room {
         public static void write(Room room, ByteWriter out) {
             out.int64(room.heapBytes()).int64(room.usedHeapBytes()).int64(room.freeDiskBytes());
@@ -32,10 +32,10 @@ public record PlacementFigures(
         }
     }
 
-    /** See {@link Size}. */
+    /** The disk and heap usage of one replica. Implements {@link Size}. */
     public record GroupSize(long bytes, long heapBytes) implements Size {}
 
-    /** See {@link Progress}. */
+    /** The progress of a replica move. Implements {@link Progress}. */
     public record MoveProgress(long bytes, Duration age, String lastFailure) implements Progress {}
 
     public PlacementFigures {

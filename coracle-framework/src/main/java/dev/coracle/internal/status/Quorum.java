@@ -9,11 +9,14 @@ import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Judges from its replicas' reports what one group can do without one of its voters. Ids are those of members or hosts. */
+/**
+ * Determines from the replicas' reports whether one group can do without one of its voters. The IDs are member IDs, or
+ * host IDs for a hosted group.
+ */
 final class Quorum {
     private final String name;
 
-    /** By id. Those that have not answered are missing. */
+    /** The reports by ID, for the replicas that responded. */
     private final Map<Long, ReplicaReport> replicas;
 
     private final List<Long> voters;
@@ -22,12 +25,14 @@ final class Quorum {
     /** The highest term of any replica. */
     private final long term;
 
-    /** Null if no replica that has answered leads in that term. */
+    /** The report of the leader in {@link #term}, or null if no such leader responded. */
     private final @Nullable ReplicaReport leader;
 
     /**
-     * @param name the subject of the sentences
-     * @param presumedVoters the voters, if no replica knows them
+     * Creates the analysis for one group.
+     *
+     * @param name how messages refer to the group
+     * @param presumedVoters the voters to assume if no replica reports them
      */
     Quorum(String name, Map<Long, ReplicaReport> replicas, List<Long> presumedVoters) {
         this.name = name;
@@ -53,13 +58,14 @@ final class Quorum {
     }
 
     /**
-     * Why the group refuses no restart whatever it costs, or null if it may.
+     * Returns why this group should not block the restart of a member, or null if it may. A group is exempt if it is
+     * already unavailable, or too small to survive any restart.
      *
-     * @param intendedVoters how many voters it has once all that have joined are promoted
+     * @param intendedVoters the number of voters once all members that have joined are promoted
      */
     @Nullable
     String exemption(long id, int intendedVoters) {
-        // An election or a transfer of state ends by itself, and a stop would delay it. So those do not count here.
+        // Do not treat an election or a state transfer as an outage: it ends on its own, and a stop would delay it.
         if (count(this::mayStore) < majority || count(voter -> mayStore(voter) && !hangs(voter)) == 0) {
             return name + " cannot commit anyway: " + troubles(0);
         }
@@ -69,13 +75,13 @@ final class Quorum {
                 : null;
     }
 
-    /** Why the group needs a member to go on committing, or null if it does not. */
+    /** Returns why the group needs the given member in order to keep committing, or null if it does not. */
     @Nullable
     String restartRefusal(long id) {
         if (!voters.contains(id) || !mayStore(id)) {
             return null;
         }
-        // Replicas whose machines hang still store entries. One of them must be free to restart, which is the remedy.
+        // Replicas with a hung state machine still store entries. Let one of them restart, since that is the remedy.
         boolean enough = hangs(id)
                 ? count(voter -> voter != id && (keepsUp(voter) || (mayStore(voter) && hangs(voter)))) >= majority
                 : count(voter -> voter != id && keepsUp(voter)) >= majority;
@@ -92,7 +98,9 @@ final class Quorum {
                                 : "its leader still waits for another voter");
     }
 
-    /** What a group with an {@link #exemption} would lose for good with a member's files, or null if nothing. */
+    /**
+     * Returns what a group with an {@link #exemption} would permanently lose with a member's files, or null if nothing.
+     */
     @Nullable
     String lossRefusal(long id) {
         ReplicaReport own = replicas.get(id);
@@ -120,7 +128,10 @@ final class Quorum {
         return voters.stream().filter(condition::test).count();
     }
 
-    /** Whether a voter stores entries, or is on its way to. One that does not answer may merely be out of the asker's reach. */
+    /**
+     * Returns whether a voter may be storing entries, or is about to. One that did not respond may merely be
+     * unreachable from here.
+     */
     private boolean mayStore(long id) {
         ReplicaReport replica = replicas.get(id);
         return replica == null
@@ -144,7 +155,7 @@ final class Quorum {
         return trouble(id) == null;
     }
 
-    /** Why a voter cannot be relied on, as the end of a sentence about it. */
+    /** Returns why a voter cannot be relied on, as a predicate such as "has a full disk", or null if it can. */
     private @Nullable String trouble(long id) {
         ReplicaReport replica = replicas.get(id);
         if (replica == null) {

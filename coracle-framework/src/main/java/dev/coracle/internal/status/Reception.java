@@ -8,9 +8,12 @@ import java.io.IOException;
 import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
-/** Follows the snapshots that a member receives. Thread-safe. */
+/** Tracks the progress and failures of the snapshots that a member receives. Thread-safe. */
 public final class Reception {
-    /** Later attempts count as progress only where they get further than all before. */
+    /**
+     * The number of attempts that fully count as progress. Later ones count only where they get further than all
+     * before.
+     */
     private static final int COUNTED_ATTEMPTS = 3;
 
     private static final int STEP_BYTES = 1 << 20;
@@ -24,22 +27,22 @@ public final class Reception {
     private long progress;
     private String lastFailure = "";
 
-    /** Sets what runs after each MiB, on the thread that writes. */
+    /** Sets a listener that runs on the writing thread after each MiB received. */
     public void onStep(Runnable listener) {
         onStep = listener;
     }
 
-    /** What the latest attempt has stored. */
+    /** Returns the number of bytes that the latest attempt has stored. */
     public synchronized long bytes() {
         return bytes;
     }
 
-    /** Grows while transfers get on, but not while they fail again and again. */
+    /** Returns a counter that grows while transfers make progress, but not while they fail repeatedly. */
     public synchronized long progress() {
         return progress;
     }
 
-    /** Empty if no attempt has failed. */
+    /** Returns the reason for the last failed attempt, or the empty string if none has failed. */
     public synchronized String lastFailure() {
         return lastFailure;
     }
@@ -61,7 +64,7 @@ public final class Reception {
         lastFailure = "the snapshot was not stored: " + reason;
     }
 
-    /** Returns whether a step is complete. */
+    /** Counts received bytes, and returns whether another {@link #STEP_BYTES} are complete. */
     private synchronized boolean advance(int count) {
         bytes += count;
         progress += attempts <= COUNTED_ATTEMPTS || bytes > mostBytes ? count : 0;

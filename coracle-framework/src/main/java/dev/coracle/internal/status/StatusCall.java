@@ -27,17 +27,17 @@ public final class StatusCall {
     /** The default timeout of the call. */
     public static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    /** The {@link MemberReport#silence} of a member that runs, but does not know the call. */
+    /** The {@link MemberReport#silence} of a member that is running, but whose version does not support this call. */
     public static final String UNSUPPORTED = "its version reports no status";
 
     private StatusCall() {}
 
-    /** Requests a member's report. A failed call yields a report that states the error. */
+    /** Requests a member's report. If the call fails, the report states the error. */
     static CompletableFuture<MemberReport> ask(Caller caller, Member member) {
         return ask(caller, 0, member, TIMEOUT);
     }
 
-    /** The variant for clients, whose {@link Caller} does not add the cluster id itself. */
+    /** Requests a member's report with an explicit cluster ID, for clients, whose {@link Caller} does not add one. */
     public static CompletableFuture<MemberReport> ask(Caller caller, long clusterId, Member member, Duration timeout) {
         byte[] request = Receiver.append(new ByteWriter(), member.id());
         CompletableFuture<byte[]> reply =
@@ -54,7 +54,7 @@ public final class StatusCall {
         });
     }
 
-    /** The report for a member that did not reply, or does not know the call. */
+    /** Returns the report for a member that did not respond, or does not support the call. */
     static MemberReport silent(Member member, String reason) {
         boolean old = Calls.isUnknownKind(CallKind.STATUS, reason);
         return new MemberReport(
@@ -151,7 +151,7 @@ public final class StatusCall {
         report.usage()
                 .forEach(each -> out.text(each.name()).int64(each.usedBytes()).int64(each.limitBytes()));
         GroupCounts groups = report.groups();
-        // A single member writes its unknown counts too, so that later versions can append to the reply.
+        // Write the counts even for a member without groups, so that later versions can append fields.
         out.int32(groups.groups())
                 .int32(groups.leading())
                 .int32(groups.stalled())
@@ -161,7 +161,7 @@ public final class StatusCall {
         return out.toByteArray();
     }
 
-    /** Ignores trailing bytes, which later versions may add. */
+    /** Decodes a report. Ignores trailing bytes, which later versions may add. */
     static MemberReport decode(Member member, byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
         String version = in.text("version");

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Decides whether a member or a host may stop, by what all of them report. */
+/** Decides from all members' reports whether a member or a host can be stopped safely. */
 public final class StopSurvey {
     private final long id;
     private final List<Long> voters;
@@ -53,15 +53,15 @@ public final class StopSurvey {
                 && !Symptoms.awaitsVote(report.warnings());
     }
 
-    /** Decides for a member of a single group. */
+    /** Decides whether a member of a single-group cluster can be stopped. */
     public static StopCheck ofMember(long id, List<MemberReport> reports) {
         return new StopSurvey(id, reports, "the cluster").result();
     }
 
     /**
-     * Decides for a host. The future does not fail.
+     * Decides whether a host can be stopped, considering all groups. The future never fails.
      *
-     * @param ask asks a host for its groups. Only those are asked that have reported as members
+     * @param ask requests the status of a host's groups; it is called only for hosts that have sent a member report
      */
     public static CompletableFuture<StopCheck> ofHost(
             long id, List<MemberReport> reports, Function<Member, CompletableFuture<HostStatusCall.Content>> ask) {
@@ -91,7 +91,7 @@ public final class StopSurvey {
                 groups.computeIfAbsent(group.name(), name -> Ids.byId());
             }
             for (ReplicaReport replica : host.replicas()) {
-                // Without a cluster id, the group is only declared there.
+                // Skip groups without a cluster ID, which the host has only declared.
                 if (replica.status().clusterId() != 0) {
                     groups.computeIfAbsent(replica.status().name(), name -> Ids.byId())
                             .put(host.id(), replica);

@@ -11,7 +11,9 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A member's snapshots as its transport sees them. Counts how much the transport has read for each receiver. */
+/**
+ * Wraps the snapshot store that a member's transport uses, and tracks the progress of outgoing and incoming transfers.
+ */
 public final class TransferTracker implements SnapshotStore {
     private final SnapshotStore store;
     private final Reception reception = new Reception();
@@ -25,7 +27,7 @@ public final class TransferTracker implements SnapshotStore {
         return reception;
     }
 
-    /** The transfers under way, oldest first. */
+    /** Returns the outgoing transfers in progress, oldest first. */
     List<SnapshotTransfer> transfers() {
         return sending.stream()
                 .map(each -> new SnapshotTransfer(each.receiver, each.metadata().index(), each.position, each.size()))
@@ -68,7 +70,10 @@ public final class TransferTracker implements SnapshotStore {
         private final Source source;
         private final long receiver;
 
-        /** Where the last read ended. A transport that resumes reads again what the receiver has. */
+        /**
+         * The offset at which the last read ended. A resumed transfer also reads past the part that the receiver
+         * already has.
+         */
         private volatile long position;
 
         Sending(Source source, long receiver) {

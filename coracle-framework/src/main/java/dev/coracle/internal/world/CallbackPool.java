@@ -29,25 +29,34 @@ final class CallbackPool implements Executor {
     private final World.Worker watcher;
     private final Executor spare;
 
-    /** The tasks that a check has taken from the pool. Each stays until it is passed on, in case memory runs out. Confined to the watcher. */
+    /**
+     * The tasks that a check has drained from the pool. Each stays here until it is resubmitted, in case memory runs
+     * out. Used only on the watcher thread.
+     */
     private final ArrayList<@Nullable ForkJoinTask<?>> waiting = new ArrayList<>();
 
-    /** Whether a check is scheduled. One follows every task that enters the pool. */
+    /** Whether a check for blocked threads is scheduled. Every task that enters the pool is followed by a check. */
     private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
-    /** Set when a check finds tasks waiting, and cleared as soon as a thread of the pool is free. */
+    /**
+     * Whether all pool threads seem blocked. Set when a check finds queued tasks, and cleared as soon as a pool thread
+     * is free.
+     */
     private volatile boolean blocked;
 
     private static final class Pool extends ForkJoinPool {
-        /** The most that a fork-join pool allows, and its default. */
+        /** The maximum number of threads that a fork-join pool allows, which is also its default. */
         private static final int MAX_THREADS = 0x7fff;
 
         Pool(String name, int threads) {
-            // Idle threads end one after the other, each after this time.
+            // Use a short keep-alive, because idle threads end one at a time, each after this delay.
             super(threads, pool -> newThread(pool, name), null, true, 0, MAX_THREADS, 1, null, 1, TimeUnit.SECONDS);
         }
 
-        /** A fork-join thread always inherits its creator's thread-local values, so a thread without any creates it. */
+        /**
+         * Creates a pool thread from a helper thread that has no thread-local values, because a fork-join thread always
+         * inherits those of its creator.
+         */
         private static @Nullable ForkJoinWorkerThread newThread(ForkJoinPool pool, String name) {
             AtomicReference<@Nullable ForkJoinWorkerThread> created = new AtomicReference<>();
             Semaphore done = new Semaphore(0);
@@ -65,9 +74,9 @@ final class CallbackPool implements Executor {
             return created.get();
         }
 
-        @SuppressWarnings("NonApiType") // Only an ArrayList can reserve room.
+        @SuppressWarnings("NonApiType") // Only ArrayList has ensureCapacity().
         void drain(ArrayList<@Nullable ForkJoinTask<?>> waiting) {
-            // A task would be lost if the list failed to grow for it.
+            // Grow the list first, because a task would be lost if that failed during the drain.
             waiting.ensureCapacity(waiting.size() + 2 * (int) (getQueuedSubmissionCount() + getQueuedTaskCount()));
             drainTasksTo(waiting);
         }
@@ -88,8 +97,8 @@ final class CallbackPool implements Executor {
     @Override
     public void execute(Runnable task) {
         if (!blocked || !maybeRunOnSpare(task)) {
-            // The task of a CompletableFuture is a ForkJoinTask that never counts as done. Without a wrapper, a spare
-            // thread that runs it would wait for that for ever.
+            // Wrap the task. A CompletableFuture's task is a ForkJoinTask that never counts as done, so a spare thread
+            // that invoked it directly would wait forever.
             pool.execute(ForkJoinTask.adapt(task));
             scheduleCheck();
         }
@@ -133,7 +142,10 @@ final class CallbackPool implements Executor {
         }
     }
 
-    /** Records that the pool has a free thread, unless the next check has moved this task to a spare one. */
+    /**
+     * Clears {@link #blocked} if it runs on a pool thread, and not on a spare thread to which a later check has moved
+     * it.
+     */
     private void probe() {
         if (ForkJoinTask.inForkJoinPool()) {
             blocked = false;

@@ -21,10 +21,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Connects members and clients through the gRPC transport. */
 public final class GrpcNetworks implements World.Networks {
-    /** Each of a store's 28,672 places for waiters and watches is an open request, which must leave room for the others. */
+    /**
+     * The limit on a store's open calls. Each of its 28,672 slots for waiters and watches is an open call, and other
+     * calls need room too.
+     */
     private static final int STORE_CALLS = 40_000;
 
-    /** One group gets three quarters of a host's open requests at most, and that group may be a store. */
+    /**
+     * The limit on a host's open calls. One group may use up to three quarters of them, and that group may be a store.
+     */
     private static final int HOST_CALLS = STORE_CALLS * 4 / 3;
 
     private static final long MAX_HOST_QUEUE_BYTES = 32 << 20;
@@ -32,7 +37,7 @@ public final class GrpcNetworks implements World.Networks {
     private static int maxCalls(String clusterKind) {
         return switch (clusterKind) {
             case Kinds.STORE -> STORE_CALLS;
-            // A client of hosts limits the calls of each group itself, and its pings must not fail for a flood.
+            // No limit here: a host client limits each group's calls itself, and a flood must not make its pings fail.
             case Kinds.HOST -> Integer.MAX_VALUE;
             default -> GrpcTransportConfig.DEFAULT_MAX_CALLS;
         };
@@ -67,10 +72,12 @@ public final class GrpcNetworks implements World.Networks {
                 .callHandler(binding.callHandler());
         // With few processors, a second thread only adds wake-ups.
         int threads = Runtime.getRuntime().availableProcessors() > 2 ? 2 : 1;
-        // Clients of earlier versions make thousands of gRPC calls at once when they have lost their frames.
+        // Use a fixed pool: clients of earlier versions make thousands of concurrent gRPC calls when their frame
+        // connection is lost.
         config.grpcThreads(binding.dialect() == Dialect.NATIVE ? threads : 0);
         if (host) {
-            // Hundreds of groups fill the queue for a host that has stopped reading, however little each has under way.
+            // Limit the queue by heap size, since hundreds of groups can together fill it for a host that has stopped
+            // reading.
             config.maxQueueBytes(Math.min(Runtime.getRuntime().maxMemory() / 16, MAX_HOST_QUEUE_BYTES));
             config.ioThreads(threads);
         }
@@ -82,7 +89,7 @@ public final class GrpcNetworks implements World.Networks {
         }
         GrpcTransport transport = GrpcTransport.bind(config.build());
         if (host) {
-            // Each group has a queue for its codecs.
+            // Completing inline is safe, because each group runs its codecs on its own queue.
             transport.client().completeBundlesInline();
         }
         return new GrpcNetwork(transport, binding.clusterId(), host);
@@ -136,7 +143,7 @@ public final class GrpcNetworks implements World.Networks {
             }
         }
 
-        /** Only a host has peers with other cluster ids than its own. */
+        /** Sends a call. The given cluster ID is used only on a host, whose groups have their own cluster IDs. */
         @Override
         public CompletableFuture<byte[]> call(
                 long clusterId, String address, int kind, byte[] request, Duration timeout) {
@@ -171,7 +178,7 @@ public final class GrpcNetworks implements World.Networks {
 
     private record GroupNetwork(GrpcTransport.Group transport, long ownCluster, String boundAddress)
             implements Network {
-        /** The host tells the others where it listens. */
+        /** Does nothing, because the host advertises the address for all its groups. */
         @Override
         public void advertise(String address) {}
 

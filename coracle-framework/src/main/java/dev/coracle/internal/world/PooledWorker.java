@@ -11,7 +11,7 @@ final class PooledWorker implements World.Worker, Agent {
     private final String name;
     private final Consumer<Throwable> onError;
 
-    /** Guarded by itself. */
+    /** The pending tasks. Guarded by itself. */
     private final TaskQueue tasks;
 
     private volatile Runnable wakeUp = () -> {};
@@ -70,7 +70,7 @@ final class PooledWorker implements World.Worker, Agent {
             return 0;
         }
         try {
-            // An interrupt that a task has left would disturb the next one.
+            // Clear any interrupt that the previous task left behind.
             Thread.interrupted();
             due.run();
         } catch (Throwable thrown) {

@@ -2,7 +2,7 @@ package dev.coracle.internal.world;
 
 import dev.coracle.node.Clock;
 
-/** The system's clocks. */
+/** A {@link Clock} backed by the system's monotonic clock and wall clock. */
 public final class RealClock implements Clock {
     @Override
     public long nanoTime() {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the size and usage of the JVM's heap. */
 final class RealHeap {
-    /** G1's smallest regions, which waste the most. Assumed for collectors that are not known here. */
+    /** G1's smallest region size, which wastes the most space. It is assumed for unknown collectors. */
     private static final long SMALL_REGION_BYTES = 1 << 20;
 
     static final Heap HEAP = read();
@@ -48,14 +48,20 @@ final class RealHeap {
         }
     }
 
-    /** While a state grows, the parallel collector enlarges each of its two survivor spaces to a third of the young generation. */
+    /**
+     * Returns the heap that long-lived objects can use. While a state grows, the parallel collector enlarges each of
+     * its two survivor spaces to a third of the young generation, so those are subtracted.
+     */
     static long usableBytes(UnaryOperator<String> options) {
         return Boolean.parseBoolean(options.apply("UseParallelGC"))
                 ? Long.parseLong(options.apply("MaxHeapSize")) - Long.parseLong(options.apply("MaxNewSize")) / 3 * 2
                 : HEAP.maxBytes();
     }
 
-    /** A pool's use after its last collection may be long outdated, so its present use counts if that is less. */
+    /**
+     * Estimates the size of the live objects. Each memory pool counts with its usage after the last collection, or its
+     * current usage if that is lower.
+     */
     static long liveBytes() {
         try {
             long bytes = 0;
@@ -72,7 +78,10 @@ final class RealHeap {
         }
     }
 
-    /** On Java 17, G1's young collections fill the old generation without updating its use after collections. */
+    /**
+     * Returns a pool's usage after its last collection. For G1's old generation it returns the current usage, because
+     * on Java 17 young collections fill that pool without updating the figure.
+     */
     private static @Nullable MemoryUsage afterLastCollection(MemoryPoolMXBean pool) {
         return pool.getName().equals("G1 Old Gen") ? pool.getUsage() : pool.getCollectionUsage();
     }

@@ -108,7 +108,8 @@ final class RealPools implements World.Pools {
         @Override
         public void runToEnd(String name, Runnable task) {
             if (reserved) {
-                // The root group's stop waits for the others, and keeps the process alive until the log is closed.
+                // Use a dedicated thread: the root group's stop waits for the others, and keeps the process alive until
+                // the log is closed.
                 unshared.runToEnd(name, task);
                 return;
             }

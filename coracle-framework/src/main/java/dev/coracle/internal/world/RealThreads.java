@@ -18,12 +18,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a member's work on threads of the operating system, with the context class loader of the thread that has created this. */
+/**
+ * Runs a member's work on operating system threads, which use the context class loader of the thread that created this
+ * object.
+ */
 public final class RealThreads implements World.Threads {
     private static final World.Worker WATCHER = sharedWorker("coracle-callback-watcher");
     private static final int POOL_THREADS = Math.max(2, Runtime.getRuntime().availableProcessors() - 1);
 
-    /** Shared by all members and clients of the process, since callbacks may still run after these are closed. */
+    /**
+     * The callback pool. All members and clients in the process share it, since callbacks may still run after those are
+     * closed.
+     */
     private static final Executor CALLBACKS = new CallbackPool("coracle-callback", POOL_THREADS, WATCHER);
 
     private static final Executor STEPS = new CallbackPool("coracle-step", POOL_THREADS, WATCHER);
@@ -40,7 +46,10 @@ public final class RealThreads implements World.Threads {
         this.dependents = withLoader(shared, loader);
     }
 
-    /** A thread that may outlive the application has its loader only during a task, so that the loader can be collected. */
+    /**
+     * Wraps a shared executor so that its threads have the application's class loader only during a task. They may
+     * outlive the application, and must not keep its loader alive.
+     */
     private static Executor withLoader(Executor shared, @Nullable ClassLoader loader) {
         return task -> shared.execute(() -> {
             Thread thread = Thread.currentThread();
@@ -54,7 +63,9 @@ public final class RealThreads implements World.Threads {
         });
     }
 
-    /** A worker for the whole process. Nobody closes it, so it has a thread only while it has tasks. */
+    /**
+     * Returns a worker for use by the whole process. It is never closed, so it has a thread only while it has tasks.
+     */
     public static World.Worker sharedWorker(String name) {
         return new RealWorker(DaemonThreads.shared(name), TimeUnit.SECONDS.toNanos(1), RealWorker.logging(name));
     }
@@ -129,7 +140,10 @@ public final class RealThreads implements World.Threads {
         return newPublishers(topic, 1);
     }
 
-    /** Nobody closes the executor, so it has threads only while it is used. Each group gives it one task at a time. */
+    /**
+     * Returns an executor for a topic's publishers. It is never closed, so its threads end when idle. Each group
+     * submits one task at a time.
+     */
     Executor newPublishers(String topic, int threads) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 threads,

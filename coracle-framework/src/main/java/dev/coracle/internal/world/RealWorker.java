@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A worker whose thread outlasts a full heap: it allocates nothing to wait, to take a task or to repeat one. The thread of a
- * {@code ScheduledThreadPoolExecutor} can die while it waits, and its tasks then stay queued until another one is added.
+ * A single-threaded worker that survives a full heap, because waiting, taking a task and repeating one allocate no
+ * memory. The thread of a {@code ScheduledThreadPoolExecutor} can die while it waits, and its tasks then stay queued
+ * until another one is added.
  */
 final class RealWorker implements World.Worker {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
@@ -20,13 +21,20 @@ final class RealWorker implements World.Worker {
     private final long idleNanos;
     private final Consumer<Throwable> onError;
 
-    /** Guarded by this, like the fields below. Invariant: while there are tasks, there is a thread. */
+    /**
+     * The pending tasks. Guarded by {@code this}, like the fields below. Invariant: while there are tasks, there is a
+     * thread.
+     */
     private final TaskQueue tasks = new TaskQueue(System::nanoTime);
 
     private @Nullable Thread thread;
     private long lastDueNanos = System.nanoTime();
 
-    /** @param idleNanos how long after the last task was due the thread ends */
+    /**
+     * Creates a worker, which starts its thread on demand.
+     *
+     * @param idleNanos the idle time after which the thread ends
+     */
     RealWorker(ThreadFactory threads, long idleNanos, Consumer<Throwable> onError) {
         this.threads = threads;
         this.idleNanos = idleNanos;
@@ -73,9 +81,9 @@ final class RealWorker implements World.Worker {
         }
     }
 
-    /** Returns false if the thread is to end. */
+    /** Runs the next due task, or waits for one. Returns false if the thread should end. */
     private boolean runOrWait() {
-        // An interrupt that a task has left would disturb the next one, and end every wait at once.
+        // Clear any interrupt that the previous task left behind. It would also make every wait return immediately.
         Thread.interrupted();
         Runnable due;
         long waitNanos;
@@ -111,7 +119,7 @@ final class RealWorker implements World.Worker {
         try {
             onError.accept(thrown);
         } catch (Throwable unreported) {
-            // Reporting needs memory too, and the other tasks must still run.
+            // Ignore the failure: reporting needs memory too, and the other tasks must still run.
         }
     }
 

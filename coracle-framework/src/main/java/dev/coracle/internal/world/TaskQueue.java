@@ -4,15 +4,15 @@ import dev.coracle.node.Clock;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
-/** A worker's tasks, in the order in which they are due. Taking or repeating one allocates nothing. Not thread-safe. */
+/** A worker's tasks, ordered by due time. Taking or repeating a task allocates no memory. Not thread-safe. */
 final class TaskQueue {
-    /** Longer delays count as this one, so that differences of times cannot overflow. */
+    /** Longer delays are capped at this value, so that time differences cannot overflow. */
     static final long FOREVER_NANOS = Long.MAX_VALUE / 4;
 
     private static final class Task implements Comparable<Task> {
         final Runnable action;
 
-        /** 0 for a task that runs once. */
+        /** The interval at which the task repeats, or 0 if it runs once. */
         final long periodNanos;
 
         long dueNanos;
@@ -34,7 +34,7 @@ final class TaskQueue {
     private long lastNumber;
     private boolean closed;
 
-    /** The tasks that were due at this time still run after the close. */
+    /** The time at which the queue was closed. Tasks that were due by then still run. */
     private long closedNanos;
 
     TaskQueue(Clock clock) {
@@ -42,9 +42,9 @@ final class TaskQueue {
     }
 
     /**
-     * Adds a task unless the queue is closed, and tells whether it is now the first.
+     * Adds a task unless the queue is closed, and returns whether it is now the first task.
      *
-     * @param periodNanos 0 for a task that runs once
+     * @param periodNanos the interval at which the task repeats, or 0 if it runs once
      */
     boolean add(Runnable action, long delayNanos, long periodNanos) {
         if (closed) {
@@ -61,7 +61,10 @@ final class TaskQueue {
         tasks.add(task);
     }
 
-    /** Takes the first task if it is due. A closed queue drops the others when none is. */
+    /**
+     * Removes and returns the first task if it is due, and otherwise returns null. A closed queue with no due task
+     * drops the rest.
+     */
     @Nullable
     Runnable takeDue() {
         Task first = tasks.peek();
@@ -73,7 +76,7 @@ final class TaskQueue {
         }
         tasks.remove();
         if (first.periodNanos > 0 && !closed) {
-            // The queue need not grow, since the task has just left it.
+            // This allocates nothing, since the task has just left the queue.
             enqueue(first, first.periodNanos);
         }
         return first.action;

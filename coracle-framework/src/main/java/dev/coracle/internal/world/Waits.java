@@ -6,7 +6,10 @@ import dev.coracle.World;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Blocking waits of the thread that starts or closes a member. They let a simulation's time pass. */
+/**
+ * Blocking waits for the thread that starts or closes a member. They use {@code World.Threads}, so that simulated time
+ * can advance meanwhile.
+ */
 public final class Waits {
 
     private Waits() {}

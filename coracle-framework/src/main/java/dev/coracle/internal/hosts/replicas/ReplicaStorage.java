@@ -12,7 +12,9 @@ import dev.coracle.internal.state.SkipFiles;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
 
-/** The storage of one start of a hosted replica. The catalogue records its membership, so it keeps no facts of its own. */
+/**
+ * The storage of a hosted replica, for one start. It stores no membership state, because the catalogue records that.
+ */
 final class ReplicaStorage implements GroupStorage {
     private final HostFiles host;
     private final GroupRow row;
@@ -41,7 +43,7 @@ final class ReplicaStorage implements GroupStorage {
         return host.skipFiles(replica.key());
     }
 
-    /** Every replica that stays is to vote. */
+    /** Returns true, because every replica that stays in its group is meant to become a voter. */
     @Override
     public boolean awaitsVote() {
         return true;
@@ -64,7 +66,7 @@ final class ReplicaStorage implements GroupStorage {
         host.keepLockedUntil(filesReleased);
     }
 
-    /** After the stop: completes when the machine writes to its files no more. */
+    /** Returns a future that completes when the stopped replica's state machine can no longer write to its files. */
     CompletableFuture<?> released() {
         return released;
     }

@@ -13,10 +13,10 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
- * The versions of a hosted group. The root group's requirement holds for all groups, and the catalogue fixes whether a group's
- * machines are on disk.
+ * The version requirements of a hosted group. The root group's required version applies to all groups, and the
+ * catalogue determines whether a group's state machines are on disk.
  *
- * @param rootGate raises the root group's requirement
+ * @param rootGate raises the root group's required version
  */
 record ReplicaVersions(Version own, GroupVersions hosts, VersionGate rootGate)
         implements GroupVersions, RequireVersionTask.Leader {
@@ -30,7 +30,10 @@ record ReplicaVersions(Version own, GroupVersions hosts, VersionGate rootGate)
         return hosts.lowestApplicationVersion();
     }
 
-    /** Only machines on disk ask, to learn whether the others are on disk too. */
+    /**
+     * Returns true. Only on-disk state machines need the other members' versions, and in a hosted group all are of the
+     * same kind.
+     */
     @Override
     public boolean isMajorityKnown() {
         return true;
@@ -41,7 +44,9 @@ record ReplicaVersions(Version own, GroupVersions hosts, VersionGate rootGate)
         return OptionalLong.empty();
     }
 
-    /** Every host has the levels up to that of hosts. */
+    /**
+     * Runs {@code send} unless some host is too old. The check is skipped for format levels that every host supports.
+     */
     @Override
     public void unlessAnyIsOlder(Version needed, long deadlineNanos, Reply<?> reply, Runnable send) {
         if (Version.ofHosts(false).covers(needed)) {

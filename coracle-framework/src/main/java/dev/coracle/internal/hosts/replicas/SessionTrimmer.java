@@ -12,21 +12,21 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps a group's client sessions within its share of the host's heap. They are replicated state, so no replica may drop one by
- * itself: the leader proposes to close those that were unused for longest.
+ * Keeps a group's client sessions within its share of the host's heap. Sessions are replicated state, so a replica
+ * cannot drop one on its own: the leader proposes to close the least recently used ones.
  */
 final class SessionTrimmer {
-    /** What a group may always keep: a few hundred sessions, or the largest result. */
+    /** The session memory that a group may always use: enough for a few hundred sessions, or the largest result. */
     private static final long GUARANTEED_BYTES = 2L * Sessions.MAX_RESULT_BYTES;
 
     private final NodeSlot node;
     private final ByteBudget.Share share;
     private final Timing timing;
 
-    /** The sessions for which a proposal is under way. */
+    /** The sessions whose closing has been proposed and is still pending. */
     private final Set<SessionId> closing = ConcurrentHashMap.newKeySet();
 
-    /** What the share holds. Applier thread only. */
+    /** The bytes currently taken from {@link #share}. Used only on the applier thread. */
     private long heldBytes;
 
     SessionTrimmer(NodeSlot node, ByteBudget.Share share, Timing timing) {
@@ -35,7 +35,10 @@ final class SessionTrimmer {
         this.timing = timing;
     }
 
-    /** Called on the applier thread. A proposal that has failed is repeated at the next change. */
+    /**
+     * Updates the share after the sessions have changed, and proposes to close any excess. Called on the applier
+     * thread. A failed proposal is retried at the next change.
+     */
     void onChange(Sessions sessions) {
         long bytes = sessions.heapBytes();
         share.take(Math.max(0, bytes - heldBytes));

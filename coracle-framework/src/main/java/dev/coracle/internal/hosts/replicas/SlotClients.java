@@ -6,17 +6,20 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A host's route to one group, and its client. Each is created at its first use, and ends with the group's slot. Thread-safe. */
+/**
+ * Holds a host's route to one group and its client for that group. Each is created on first use, and lives as long as
+ * the group's slot. Thread-safe.
+ */
 public final class SlotClients {
     private final AtomicReference<@Nullable Route> route = new AtomicReference<>();
     private final AtomicReference<@Nullable Object> client = new AtomicReference<>();
 
-    /** The host's way to the group's leader, for its own requests. */
+    /** Returns the route for the host's own requests to the group's leader, creating it if necessary. */
     Route route(Supplier<Route> newRoute) {
         return once(route, newRoute);
     }
 
-    /** The application's client of the group. */
+    /** Returns the application's client for the group, creating it if necessary. */
     public Object client(Supplier<Object> newClient) {
         return once(client, newClient);
     }

@@ -4,7 +4,7 @@ import dev.coracle.internal.catalogue.ReplicaRow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a {@link ReplicaSlot} is in the life of its replica.
+ * The lifecycle state of the replica in a {@link ReplicaSlot}.
  *
  * <pre>{@code
  * Vacant           -> Starting   the catalogue places a replica here
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Starting         -> Started    the replica is assembled
  * Starting         -> Refused    its type, its state machine or its restored log is missing or wrong
  * Started          -> GivenUp    an arriving replica does not fit
- * Vacant           -> GivenUp    the same in the host's last run
+ * Vacant           -> GivenUp    an arriving replica did not fit in the host's previous run
  * GivenUp          -> Starting   a restart, or the replica is to stay after all
  * Started, Refused -> Starting   a restart
  * any              -> Vacant     the catalogue no longer has the replica
@@ -21,29 +21,31 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: {@link Started} is left only when the replica is down and has released its files.
  */
 sealed interface SlotState {
-    /** No replica is placed here. */
+    /** The catalogue places no replica on this host. */
     record Vacant() implements SlotState {}
 
-    /** A start is due or under way. */
+    /** The replica is about to start, or is starting. */
     record Starting(ReplicaRow placed) implements SlotState {}
 
-    /** There is no start until a restart, or until the catalogue places another replica here. */
+    /**
+     * The replica cannot start. It is tried again only on a restart, or when the catalogue places another replica here.
+     */
     record Refused(@Nullable ReplicaRow placed, String problem) implements SlotState {}
 
-    /** An arriving replica is not loaded, and waits for its move to be undone; see {@link ArrivalGuard}. */
+    /** An arriving replica was aborted, and waits for its move to be undone. See {@link ArrivalGuard}. */
     record GivenUp(ReplicaRow placed, String problem) implements SlotState {}
 
     /**
-     * The replica runs, or has stopped since.
+     * The replica has started. It may have stopped since.
      *
-     * @param problem null unless the slot's worker has thrown since the start
+     * @param problem the error if the slot's worker has thrown since the start, and otherwise null
      */
     record Started(
             ReplicaRow placed,
             StartedReplica started,
             @Nullable String problem) implements SlotState {}
 
-    /** The replica that the files here belong to. */
+    /** Returns the replica that this slot's files belong to, or null if there is none. */
     default @Nullable ReplicaRow placed() {
         return null;
     }

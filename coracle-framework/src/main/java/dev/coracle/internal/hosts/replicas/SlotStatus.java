@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Explains one moment's state of a {@link ReplicaSlot} to callers and operators. */
+/** A snapshot of a {@link ReplicaSlot}'s state, with explanations for callers and operators. */
 public final class SlotStatus {
     private final String name;
     private final long host;
@@ -24,20 +24,22 @@ public final class SlotStatus {
         this.state = state;
     }
 
-    /** Whether the replica has stopped for a reason that may lie in its files. */
+    /** Returns whether the replica has stopped for a reason that may be damage to its files. */
     boolean mayBeDamaged() {
         StartedReplica last = state.started();
         return last != null && last.lifecycle().suspectsFiles();
     }
 
-    /** Whether the replica has stopped or cannot start, other than for its move, replacement or deletion. */
+    /**
+     * Returns whether the replica has stopped or cannot start, for a reason other than a move, replacement or deletion.
+     */
     public boolean hasFailed() {
         StartedReplica last = state.started();
         StopReason reason = last == null ? null : last.lifecycle().stopReason();
         return reason == null ? state.problem() != null : reason.kind() != StopReason.Kind.REMOVED;
     }
 
-    /** Whether the replica is still to start, or to read its snapshot. */
+    /** Returns whether the replica has yet to start, or to finish loading its snapshot. */
     boolean isRestoring() {
         StartedReplica last = state.started();
         return last == null ? state.problem() == null : !last.restored().isDone();
@@ -57,7 +59,7 @@ public final class SlotStatus {
         return last != null && last.lifecycle().contradictsLog();
     }
 
-    /** Why the replica has stopped or cannot start; null if it runs or is still to start. */
+    /** Returns why the replica has stopped or cannot start, or null if it is running or has yet to start. */
     public @Nullable String whyStopped() {
         StartedReplica last = state.started();
         StopReason reason = last == null ? null : last.lifecycle().stopReason();
@@ -65,8 +67,8 @@ public final class SlotStatus {
             return state.problem();
         }
         String text = ReplicaRow.namingHosts(reason.text());
-        // The text may advise to replace the member, which here would be a whole host. A fresh copy cannot cure missing
-        // code.
+        // The text may advise replacing the member, so explain how to replace only this replica. That cannot fix a
+        // missing class.
         return mayBeDamaged() && !lacksCode(reason.cause())
                 ? text + ". On a host, `cluster repair " + name + " --on " + host + "` replaces this replica alone"
                 : text;
@@ -79,7 +81,7 @@ public final class SlotStatus {
                 .anyMatch(LinkageError.class::isInstance);
     }
 
-    /** Why there is no running replica, as a sentence that names the group. */
+    /** Returns a sentence that names the group and says why it has no running replica here. */
     public String whyNotRunning() {
         if (deleted) {
             return GroupNames.deleted(name);

@@ -24,7 +24,10 @@ final class StartReadiness {
     private final long host;
     private final long patienceNanos;
 
-    /** Gives a group's status on each of its other hosts, by group name. The status is empty if the host has not responded. */
+    /**
+     * Returns a group's status on each of its other hosts, by group name. The status is empty if the host has not
+     * responded.
+     */
     private final Function<String, List<Optional<GroupStatus>>> otherReplicas;
 
     // By group name. Guarded by this.
@@ -46,7 +49,10 @@ final class StartReadiness {
         return ready;
     }
 
-    /** Whether a replica has stopped or stalled, so that the decision depends on the other hosts. False in an ordinary start. */
+    /**
+     * Returns whether a replica has stopped or stalled, so that readiness depends on the other hosts' reports. False in
+     * an ordinary start.
+     */
     boolean needsSurvey() {
         return needsSurvey;
     }
@@ -96,7 +102,10 @@ final class StartReadiness {
                         : late.get(0).delay() + (needsSurvey ? ". If this lasts on a new release, roll it back" : ""));
     }
 
-    /** Whether the host stops waiting for a replica, because the fault is in the group and not on this host. */
+    /**
+     * Returns whether the host should stop waiting for a replica, because the fault is in the group and not on this
+     * host.
+     */
     private boolean isExempt(ReplicaSample sample, long nowNanos) {
         String name = sample.status().name();
         // A group keeps a former host until all current hosts vote, which a replica on a third host may prevent.
@@ -117,7 +126,10 @@ final class StartReadiness {
                 || (sample.hasStopped() && others.stream().allMatch(StartReadiness::hasStopped));
     }
 
-    /** Whether a replica on another host works. It need not have a leader if it may lack one only for want of this host's vote. */
+    /**
+     * Returns whether a replica on another host is working. It counts even without a leader if this host's replica is
+     * down, since it may lack only this host's vote.
+     */
     private static boolean runs(GroupStatus other, ReplicaSample own) {
         return other.state() == GroupStatus.State.RUNNING
                 && (other.leader() == 0

@@ -14,9 +14,10 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Chooses the hosts of declared groups that have a number of replicas. A majority of the hosts must have their type and room.
+ * Chooses the hosts of declared groups whose type has a replica count. A majority of the hosts must have the type and
+ * free capacity.
  *
- * @param replicas by the name of the type
+ * @param replicas the replica counts, by type name
  */
 record AssignmentDrafter(HostSurvey survey, Map<String, Integer> replicas) implements Drafter {
     @Override
@@ -27,7 +28,7 @@ record AssignmentDrafter(HostSurvey survey, Map<String, Integer> replicas) imple
     private Draft draft(CatalogueState state, CatalogueCommand.Declare missing, Survey answers) {
         List<Long> silent = answers.silent();
         if (!silent.isEmpty() && !state.hasAssignments()) {
-            // The cluster's level can only rise with all of them.
+            // Wait for all hosts, because the first assigned group raises the cluster's format level.
             return new Draft(
                     null,
                     Map.of(),

@@ -20,12 +20,13 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the changes of the catalogue that somebody has asked for. Thread-safe; it calls back on the root group's worker. */
+/** Applies requested changes to the catalogue, with retries. Thread-safe. Callbacks run on the root group's worker. */
 public final class CatalogueEditor {
-    /** Decides by a catalogue that is up to date. */
+    /** Chooses the catalogue command for a request, based on an up-to-date catalogue. */
     public interface Decision {
         /**
-         * Returns null if nothing is left to do. It is asked again if the command was outdated, or its outcome is unknown.
+         * Returns the command to propose, or null if nothing is left to do. Called again if the command turned out to
+         * be stale, or its outcome is unknown.
          *
          * @throws IllegalArgumentException to refuse the request
          */
@@ -72,12 +73,15 @@ public final class CatalogueEditor {
         return timing;
     }
 
-    /** Runs a task on the worker. It is dropped if the host stops, so each request needs {@link #bounded}. */
+    /**
+     * Runs a task on the worker after a delay. The task is dropped if the host stops, so each request must use
+     * {@link #bounded}.
+     */
     public void schedule(Runnable task, long delayNanos) {
         worker.schedule(task, delayNanos);
     }
 
-    /** A reply that passes on its first outcome, and fails at a deadline or when the host stops. */
+    /** Wraps a reply so that it completes only once, and fails if the deadline passes or the host stops. */
     public <T> Reply<T> bounded(long deadlineNanos, Reply<T> reply) {
         CompletableFuture<Runnable> outcome = new CompletableFuture<>();
         var unused = outcome.thenAccept(Runnable::run);
@@ -96,13 +100,16 @@ public final class CatalogueEditor {
         return once;
     }
 
-    /** Succeeds when this host's catalogue has all changes that were made before the call. Fails without a majority of the hosts. */
+    /**
+     * Replies with this host's catalogue once it has all changes made before this call. Fails without a majority of the
+     * hosts.
+     */
     public void catchUp(long deadlineNanos, Reply<CatalogueState> reply) {
         RaftNode node = root.get();
         if (root.hasStopped()) {
             reply.failed(root.notRunning());
         } else if (node == null) {
-            // The other first hosts have not confirmed this one yet.
+            // Retry: the other initial hosts have not confirmed this host's ID yet.
             retry(deadlineNanos, reply, root.notRunning());
         } else {
             Failure alone = Replies.failure(
@@ -123,7 +130,7 @@ public final class CatalogueEditor {
         }
     }
 
-    /** Asks all hosts. An exception of {@code next} refuses the request. */
+    /** Surveys all hosts, and passes the result to {@code next}. If {@code next} throws, the request is refused. */
     void survey(Reply<?> reply, Consumer<Survey> next) {
         survey.ask(answers -> {
             try {
@@ -134,7 +141,7 @@ public final class CatalogueEditor {
         });
     }
 
-    /** Replies with a catalogue that has the change. */
+    /** Applies a change, and replies with a catalogue state that includes it. */
     public void change(long deadlineNanos, Decision decision, Reply<CatalogueState> reply) {
         if (hold.isHeld()) {
             hold.delay(deadlineNanos, () -> changeNow(deadlineNanos, decision, reply));

@@ -10,11 +10,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Passes on the states of the catalogue that a host may act on.
+ * Delivers the catalogue states that a host may safely act on.
  *
- * <p>Invariant: no state is older than one that was passed on before, in this run or an earlier one. Otherwise the host could
- * drop a replica that it has to keep, or start an empty one under the id of one that it has dropped. The root group applies only
- * entries whose commit is durable, so it is enough to wait for the replay, which needs no other host.
+ * <p>Invariant: no state is older than one delivered before, even across restarts. Otherwise the host could drop a
+ * replica that it must keep, or start an empty replica under the ID of one that it has dropped. The root group applies
+ * only entries whose commit index is durable, so it is enough to wait for the log replay, which needs no other host.
  */
 final class CatalogueFeed {
     private final Catalogue catalogue;
@@ -29,7 +29,7 @@ final class CatalogueFeed {
     }
 
     void start(RaftNode root, Clock clock) {
-        // Without a deadline, the read fails only if the node stops, which is reported separately.
+        // Ignore failures: with no deadline, the read fails only if the node stops, which is reported separately.
         root.readAt(
                 root.view().commit(),
                 clock.nanoTime() + Long.MAX_VALUE / 2,

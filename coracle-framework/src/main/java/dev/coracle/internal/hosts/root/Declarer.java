@@ -16,11 +16,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * Proposes a host's declarations until its catalogue has them, or contradicts them. Each waits until a majority of the hosts has
- * its type, so a version that is tried on one host leaves nothing behind. Runs on the root group's worker.
+ * Proposes a host's group declarations until the catalogue has them or contradicts them. A declaration waits until a
+ * majority of the hosts has its type, so a release that is tried on one host leaves nothing behind. Runs on the root
+ * group's worker.
  */
 final class Declarer {
-    /** The longest pause between two surveys, in election timeouts. The host that completes a majority declares at once itself. */
+    /**
+     * The maximum backoff between surveys, in election timeouts. It can be long, since the host that completes a
+     * majority declares immediately.
+     */
     private static final int MAX_PAUSE = 8;
 
     private final CatalogueCommand.Declare command;
@@ -30,21 +34,21 @@ final class Declarer {
     private final Timing timing;
     private final CompletableFuture<String> outcome = new CompletableFuture<>();
 
-    /** Completes when all groups that are still missing wait for further hosts, or for other hosts to get their types. */
+    /** Completes when all missing groups are waiting for more hosts, or for other hosts to get their types. */
     private final CompletableFuture<Done> blocked = new CompletableFuture<>();
 
     private CatalogueState state = CatalogueState.EMPTY;
 
-    /** Whether a survey or a proposal is under way. */
+    /** Whether a survey or a proposal is in progress. */
     private boolean busy;
 
-    /** Counts the rounds, so that a pause that was cut short begins none. */
+    /** The number of the current round. A scheduled retry is dropped if another round has started since. */
     private long round;
 
     private int pause = 1;
     private volatile String reason = "the root group has not answered yet";
 
-    /** The types that too few hosts have, each with the hosts that have said so. */
+    /** The types that too few hosts have, each with the hosts that are known to lack it. */
     private volatile Map<String, List<Long>> lacking = Map.of();
 
     Declarer(

@@ -13,19 +13,22 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Creates the groups that a host declares, with one {@link Declarer} for those on every host and one for the others. Thread-safe. */
+/**
+ * Creates the groups that a host declares. It uses one {@link Declarer} for groups that run on every host, and one for
+ * groups with a replica count. Thread-safe.
+ */
 public final class Declarers {
     private final CommandSender<CatalogueCommand, String> commands;
     private final TypeSurvey types;
     private final AssignmentDrafter assignments;
     private final MemberResources resources;
 
-    /** Tells apart the cluster ids of the groups of different clusters. */
+    /** A random seed for the groups' cluster IDs, so that those differ between clusters. */
     private final long seed;
 
     private final List<Declarer> declarers = new CopyOnWriteArrayList<>();
 
-    /** Null during the replay. Used only by the root group's worker. */
+    /** The latest catalogue state, or null during log replay. Used only on the root group's worker. */
     private @Nullable CatalogueState state;
 
     Declarers(
@@ -42,10 +45,10 @@ public final class Declarers {
     }
 
     /**
-     * Creates the declared groups that do not exist. If all exist, this needs no other host.
+     * Creates the declared groups that do not exist yet. If all exist, no other host is contacted.
      *
-     * @return a future that completes with {@link Catalogue#ACCEPTED} once the host has seen them all, or with the reason why they
-     *     are refused. It fails only if the root group stops
+     * @return a future that completes with {@link Catalogue#ACCEPTED} once this host has seen them all, or with the
+     *     reason why they were refused; it fails only if the root group stops
      */
     public CompletableFuture<String> declare(List<Declaration> declarations) {
         Map<Boolean, List<Declaration>> assigned = declarations.stream()
@@ -81,23 +84,23 @@ public final class Declarers {
         return declarer.outcome().whenComplete((result, failure) -> declarers.remove(declarer));
     }
 
-    /** Completes when a declaration so far waits for other hosts to get its types. */
+    /** Returns a future that completes when any pending declaration has to wait for other hosts. */
     public CompletableFuture<?> blocked() {
         return CompletableFuture.anyOf(declarers.stream().map(Declarer::blocked).toArray(CompletableFuture<?>[]::new));
     }
 
-    /** Whether declared groups of a type wait until more hosts have that type. */
+    /** Returns whether declared groups of a type are waiting for more hosts to have that type. */
     public boolean othersLack(String type) {
         return declarers.stream().anyMatch(declarer -> declarer.othersLack(type));
     }
 
-    /** Called with each state that the host has acted on. */
+    /** Passes a catalogue state to the pending declarations, after the host has acted on it. */
     void onState(CatalogueState current) {
         state = current;
         declarers.forEach(declarer -> declarer.onState(current));
     }
 
-    /** Why declared groups do not exist yet. */
+    /** Returns warnings that explain why declared groups do not exist yet. */
     List<String> warnings() {
         return declarers.stream()
                 .flatMap(declarer -> declarer.warnings().stream())

@@ -7,19 +7,22 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the hosts which declared groups can be created now. Confined to the root group's worker. */
+/**
+ * Surveys the hosts, and drafts the command that creates those declared groups that can be created now. Used only on
+ * the root group's worker.
+ */
 interface Drafter {
     /**
-     * The outcome of one round.
+     * The result of one survey.
      *
-     * @param command creates the groups that are possible; null if none is
-     * @param lacking the types that too few hosts have, each with the hosts that have said so
-     * @param reason why there is no command, unless types are lacking
-     * @param needsHosts whether the groups do not fit on the present hosts
+     * @param command the command that creates the possible groups, or null if none is possible
+     * @param lacking the types that too few hosts have, each with the hosts that are known to lack it
+     * @param reason why there is no command, if the cause is not a missing type
+     * @param needsHosts whether the groups do not fit on the current hosts
      */
     record Draft(
             @Nullable CatalogueCommand command, Map<String, List<Long>> lacking, String reason, boolean needsHosts) {}
 
-    /** Calls {@code next} on the worker. */
+    /** Drafts a command for the missing groups, and passes it to {@code next} on the worker. */
     void draft(CatalogueState state, CatalogueCommand.Declare missing, Consumer<Draft> next);
 }

@@ -28,12 +28,15 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
-/** Asks all hosts for their profiles. A round does not wait for a host that has just been silent. Confined to the root group's worker, except for {@link #answer}. */
+/**
+ * Collects the profiles of all hosts. A survey does not wait for a host that has recently failed to respond. Used only
+ * on the root group's worker, except for {@link #answer}.
+ */
 public final class HostSurvey {
     private final long ownId;
     private final Supplier<HostProfile> own;
 
-    /** Takes a deadline. */
+    /** Takes snapshots that refine this host's size estimates. Its argument is the deadline. */
     private final LongConsumer refineSizes;
 
     private final MoveWatch watch;
@@ -44,15 +47,18 @@ public final class HostSurvey {
     private final Timing timing;
     private final Duration timeout;
 
-    /** When the last call has failed, for each host that has not answered since. */
+    /** The time of the last failed call, for each host that has not responded since. */
     private final Map<Long, Long> silentNanos = new HashMap<>();
 
-    /** The hosts with a call for which no round waits. */
+    /** The unresponsive hosts that are being probed in the background. */
     private final Set<Long> probed = new HashSet<>();
 
     private final Set<Long> older = new HashSet<>();
 
-    /** Requests and replies pass them on, so that each host knows the zone of one that has fallen silent. */
+    /**
+     * The known zones, by host ID. Requests and responses carry them, so that every host knows the zone of an
+     * unreachable one.
+     */
     private final Map<Long, String> zones = new ConcurrentHashMap<>();
 
     HostSurvey(
@@ -77,9 +83,9 @@ public final class HostSurvey {
         timeout = Duration.ofNanos(Math.min(2 * timing.electionNanos(), timing.requestNanos() / 2));
     }
 
-    /** Answers another host's survey. The request of release 4d560711 is empty. */
+    /** Responds to another host's survey with this host's profile. Release 4d560711 sends an empty request. */
     public HostProfile answer(ByteReader request) throws MalformedException {
-        // Release 9e2ff4b3 asks for a garbage collection with this flag.
+        // Ignore this flag, with which release 9e2ff4b3 requests a garbage collection.
         var unused = request.hasMore() && request.bool("exact");
         zones.putAll(HostProfile.readZones(request));
         zones.keySet().retainAll(membership.get().table().members().keySet());
@@ -93,7 +99,7 @@ public final class HostSurvey {
         return own.get().with(Map.copyOf(zones), watch.failures());
     }
 
-    /** Calls {@code next} on the worker. */
+    /** Surveys the hosts, and calls {@code next} on the worker. */
     void ask(Consumer<Survey> next) {
         ask(false, next);
     }

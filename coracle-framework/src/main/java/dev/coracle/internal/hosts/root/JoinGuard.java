@@ -18,14 +18,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a joiner from removing the former host at its address if that would take a group's majority. The old volume may only be
- * unmounted, and a removed host never returns. Thread-safe.
+ * Prevents a joining host from removing the former host at its address if a group would lose its majority. The old
+ * volume may merely be unmounted, and a removed host can never return. Thread-safe.
  */
 final class JoinGuard {
 
     private static final int MAX_NAMED_GROUPS = 5;
 
-    /** A refusal is a warning for so many request timeouts. A joiner that still waits repeats its request sooner. */
+    /**
+     * How long a refusal stays in the warnings, in request timeouts. A host that is still trying to join retries
+     * sooner.
+     */
     private static final int WARNING_TIMEOUTS = 2;
 
     private record Refused(long former, String text, long atNanos) {}
@@ -45,7 +48,7 @@ final class JoinGuard {
         this.timing = timing;
     }
 
-    /** Completes with the reason why a host must stay, or the empty string. */
+    /** Returns a future for the reason why the former host must not be removed, or the empty string if it may be. */
     CompletableFuture<String> refusal(long former, long deadlineNanos) {
         List<GroupRow> rows = catalogue.get().groupsOn(former);
         List<Long> others = membership.get().table().members().keySet().stream()
@@ -64,7 +67,8 @@ final class JoinGuard {
 
     private static List<Long> voters(GroupRow row, ReplicaSurvey.Answers answers) {
         return answers.of(row).entrySet().stream()
-                // A replica that is still arriving may have applied only the first of its group's configurations.
+                // Ignore replicas that are still arriving, which may have applied only their group's first
+                // configuration.
                 .filter(each -> each.getValue().lastVoters().contains(each.getKey()))
                 .map(Map.Entry::getValue)
                 .max(Comparator.comparingLong(report -> report.status().applied()))

@@ -12,7 +12,7 @@ import dev.coracle.node.Reply;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Chooses the groups and hosts that a request to balance the leaders goes to. Thread-safe. */
+/** Handles a request to balance leaders, by distributing it to the local groups and the other hosts. Thread-safe. */
 public final class LeaderBalancer {
     private final long host;
     private final Catalogue catalogue;
@@ -21,7 +21,11 @@ public final class LeaderBalancer {
     private final GroupContext context;
     private final Timing timing;
 
-    /** @param protocols a live view of those of the replicas that run */
+    /**
+     * Creates a host's leader balancer.
+     *
+     * @param protocols a live view of the membership protocols of the running replicas
+     */
     LeaderBalancer(
             long host,
             Catalogue catalogue,
@@ -37,7 +41,10 @@ public final class LeaderBalancer {
         this.timing = timing;
     }
 
-    /** Spreads the leaders of all groups evenly over the hosts that keep up. Replies how many have moved. */
+    /**
+     * Spreads the leaders of all groups evenly over the hosts that keep up. Replies with the number of leaders that
+     * moved.
+     */
     public void balance(long deadlineNanos, Reply<Integer> reply) {
         List<Long> others = catalogue.state().hasAssignments()
                 ? hosts.get().table().members().keySet().stream()
@@ -56,7 +63,7 @@ public final class LeaderBalancer {
         others.forEach(id -> balancing.ask(context, id, deadlineNanos - timing.nanoTime()));
     }
 
-    /** The same for another host's request: only for the assigned groups that this one leads. */
+    /** Balances only the assigned groups that this host leads, as part of another host's request. */
     public void balanceOwn(long deadlineNanos, Reply<Integer> reply) {
         List<HostedMembership> own = protocols.stream()
                 .filter(group -> group.row().assignment() != null && group.leads())

@@ -21,11 +21,12 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Keeps a host that has joined unready until the groups have replaced their replicas on lost hosts, wherever the new ones are.
- * The directory records the wait, so a restart does not end it, and no other host takes part in it.
+ * Keeps a newly joined host unready until all groups have replaced their replicas on lost hosts, wherever the
+ * replacements are placed. The wait is recorded in the data directory, so it survives a restart, and it affects no
+ * other host.
  *
- * <p>A group that has no working leader although all its remaining hosts answer can make no copy, and is given up after a while.
- * Runs on the root group's worker, except for {@link #unreadyReason}.
+ * <p>A group that has no working leader although all its remaining hosts respond cannot make a copy, and is ignored
+ * after a while. Runs on the root group's worker, except for {@link #unreadyReason}.
  */
 public final class MissingCopies {
 
@@ -39,12 +40,16 @@ public final class MissingCopies {
     private final MemberResources resources;
     private final long patienceNanos;
 
-    /** Since when a group has had no working leader, by its id. */
+    /** The time since which each stuck group has had no working leader, by group ID. */
     private Map<Long, Long> stuckNanos = Map.of();
 
     private volatile String reason = "it has not yet asked whether groups have lost replicas";
 
-    /** @param replaced the host that this one was told to replace, or 0 */
+    /**
+     * Creates the readiness check of a host.
+     *
+     * @param replaced the ID of the host that this host was configured to replace, or 0
+     */
     public MissingCopies(
             long replaced,
             Supplier<Membership> membership,
@@ -62,7 +67,7 @@ public final class MissingCopies {
         this.patienceNanos = patienceNanos;
     }
 
-    /** Why the host still waits, or the empty string. */
+    /** Returns why the host is still waiting, or the empty string if it is not. */
     public String unreadyReason() {
         if (awaitsVote()) {
             return "it does not vote yet, and so has no replicas";
@@ -78,7 +83,7 @@ public final class MissingCopies {
         return replaced != 0 || !membership.get().table().removed().isEmpty();
     }
 
-    /** Looks until the wait is over. */
+    /** Polls the other hosts until the wait is over. */
     public void watch() {
         if (directory.member().state() == ClusterFile.State.JOINING || awaitsVote()) {
             resources.worker.schedule(this::watch, resources.timing.tickNanos());
@@ -124,7 +129,7 @@ public final class MissingCopies {
 
     private static boolean isWhole(
             GroupRow row, Map<Long, ReplicaReport> reports, List<Long> remaining, int votingHosts) {
-        // The catalogue forgets a replica only when its group has removed it, and so has left any joint configuration
+        // The catalogue lists a lost replica until its group has removed it, and so has left any joint configuration
         // with it.
         boolean listsLostHost = !remaining.containsAll(row.hosts());
         List<List<Long>> views = reports.entrySet().stream()
@@ -134,7 +139,7 @@ public final class MissingCopies {
                 .toList();
         Assignment assignment = row.assignment();
         if (assignment == null) {
-            // Such a group keeps its lost voter until all hosts vote, which one without its type never does.
+            // A group on every host keeps its lost voter until all hosts vote, and a host without its type never does.
             return !listsLostHost
                     || votingHosts < FEWEST_VOTERS_WITH_A_SPARE
                     || (!views.isEmpty()
@@ -161,7 +166,7 @@ public final class MissingCopies {
         GroupRow row =
                 awaited.stream().filter(each -> each.target() != 0).findFirst().orElse(awaited.get(0));
         String name = '"' + row.name() + '"';
-        // By these first words, `can-stop` knows that it has to judge the groups one by one.
+        // Keep this prefix: it tells `can-stop` to judge the groups individually.
         String lack = Phrase.REPLICA.words() + name + ", or one on another host, must first replace a lost one"
                 + (awaited.size() > 1 ? ", as in " + (awaited.size() - 1) + " more groups" : "") + ": ";
         String otherwise = "`cluster groups` and `cluster placement` show what it waits for";

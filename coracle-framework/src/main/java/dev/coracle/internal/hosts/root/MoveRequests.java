@@ -18,7 +18,10 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
-/** Serves operators' requests to move replicas, or not to. A request that changes nothing logs nothing, and so raises no level. Thread-safe. */
+/**
+ * Handles operators' requests to start, cancel or pause replica moves. A request that changes nothing writes no log
+ * entry, and so does not raise the format level. Thread-safe.
+ */
 public final class MoveRequests {
     private static final String CANCELLED = "an operator has cancelled it";
 
@@ -40,12 +43,12 @@ public final class MoveRequests {
         timing = editor.timing();
     }
 
-    /** Replies once the move has begun. */
+    /** Starts to move a group's replica between two hosts, and replies once the move has begun. */
     public void move(String group, long from, long to, Reply<Done> reply) {
         rearrange(group, (planner, row) -> planner.move(row, from, to), "an operator has asked for it", reply);
     }
 
-    /** Replies once the target is marked as leaving. */
+    /** Cancels a group's move, and replies once the target is marked as leaving. */
     public void cancel(String group, Reply<Done> reply) {
         rearrange(
                 group,
@@ -58,7 +61,7 @@ public final class MoveRequests {
                 reply);
     }
 
-    /** Stops or resumes the planning of moves. */
+    /** Pauses or resumes automatic replica moves. */
     public void setPaused(boolean paused, Reply<Done> reply) {
         editor.catchUp(timing.nanoTime() + timing.requestNanos() / 2, Replies.onDone(reply, state -> {
             if (state.paused() == paused) {
@@ -69,7 +72,10 @@ public final class MoveRequests {
         }));
     }
 
-    /** Refuses to take the votes of hosts whose replicas could not move to the remaining voters. */
+    /**
+     * Checks that the replicas of the drained hosts can move to the remaining voters, and otherwise refuses to demote
+     * those hosts.
+     */
     void checkDrain(List<Long> drained, List<Long> voters, long deadlineNanos, Reply<Done> caller) {
         Reply<Done> reply = editor.bounded(deadlineNanos, caller);
         editor.schedule(
@@ -108,7 +114,10 @@ public final class MoveRequests {
         plan(state, false, timing.nanoTime() + retryNanos, reply, decide);
     }
 
-    /** A long log can make a small state seem too large for a heap, so the plan is retried while the hosts take snapshots. */
+    /**
+     * Surveys and decides, and retries for a while if a heap seems too small. A long log inflates a replica's estimated
+     * size until the hosts take snapshots.
+     */
     private void plan(
             Supplier<CatalogueState> state,
             boolean refine,

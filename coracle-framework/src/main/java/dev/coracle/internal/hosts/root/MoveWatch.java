@@ -19,15 +19,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Times the moves, decides which have failed, and remembers those. Thread-safe. */
+/** Tracks the progress of replica moves, decides which have failed, and remembers the failures. Thread-safe. */
 final class MoveWatch {
-    /** How many election timeouts a move may be in trouble or without progress. That is longer than a restart takes. */
+    /**
+     * How long a move may be blocked or make no progress, in election timeouts. This is longer than a restart takes.
+     */
     private static final int PATIENCE_TIMEOUTS = 20;
 
-    /** Nothing arrives while the leader takes a snapshot or the target checks it. That gets the time that it takes at 10 MB/s. */
+    /**
+     * Extra time without progress per byte of the replica, at 10 MB/s. No data arrives while the leader takes a
+     * snapshot or the target verifies it.
+     */
     private static final int QUIET_NANOS_PER_BYTE = 100;
 
-    /** For how many election timeouts a failed move is not repeated. Each further failure of the group adds as many, up to the next limit. */
+    /**
+     * The backoff before a failed move is retried, in election timeouts. Each further failure of the group adds as
+     * much, up to {@link #MAX_BARRED_TIMEOUTS}.
+     */
     private static final int BARRED_TIMEOUTS = 40;
 
     private static final int MAX_BARRED_TIMEOUTS = 120;
@@ -42,7 +50,7 @@ final class MoveWatch {
         long advancedNanos;
         long progress;
 
-        /** Null until the move has failed. */
+        /** The reason why the move failed, or null if it has not. */
         @Nullable
         String failure;
 
@@ -54,16 +62,20 @@ final class MoveWatch {
         }
     }
 
-    /** @param count how many moves of the group have failed in a row */
+    /**
+     * A failed move, with the time until which it must not be retried.
+     *
+     * @param count the number of consecutive failed moves of the group
+     */
     private record Remembered(long group, long host, String reason, long untilNanos, int count) {}
 
     private final LongSupplier nanoTime;
     private final long electionNanos;
 
-    /** By the id of the group. */
+    /** The moves in progress, by group ID. */
     private final Map<Long, Move> moves = new HashMap<>();
 
-    /** Oldest first. */
+    /** The failed moves, oldest first. */
     private final List<Remembered> remembered = new ArrayList<>();
 
     MoveWatch(LongSupplier nanoTime, long electionNanos) {
@@ -71,7 +83,7 @@ final class MoveWatch {
         this.electionNanos = electionNanos;
     }
 
-    /** Called on every host for each row that has changed. */
+    /** Starts or ends the tracking of a group's move. Called on every host for each changed catalogue row. */
     synchronized void onChange(@Nullable GroupRow old, @Nullable GroupRow row) {
         long nowNanos = nanoTime.getAsLong();
         if (old != null && (row == null || row.id() != old.id())) {
@@ -95,7 +107,10 @@ final class MoveWatch {
         return move == null ? Duration.ZERO : Duration.ofNanos(nanoTime.getAsLong() - move.beganNanos);
     }
 
-    /** Called while this host does not lead, and so does not see how the moves get on. */
+    /**
+     * Resets the timeouts of all moves. Called while this host is not the leader, and so does not observe their
+     * progress.
+     */
     synchronized void renewPatience() {
         for (Move move : moves.values()) {
             move.untroubledNanos = nanoTime.getAsLong();
@@ -104,7 +119,7 @@ final class MoveWatch {
         }
     }
 
-    /** Returns why moves are to be undone, by the ids of their groups. Called in each round of the leader. */
+    /** Returns the moves to undo, as failure reasons by group ID. Called in each planning round of the leader. */
     synchronized Map<Long, String> judge(CatalogueState state, Survey answers) {
         Map<GroupRow, Move> moving = new LinkedHashMap<>();
         Set<Long> busyHosts = new HashSet<>();
@@ -128,7 +143,7 @@ final class MoveWatch {
                     !state.paused() || answers.missesCopy(row, state.hosts()) || (arrival != null && arrival.givenUp());
             if (move.failure == null && failure != null && mayUndo) {
                 move.failure = failure;
-                // A silent host gets no replica anyway, and may have one as soon as it is back.
+                // Bar the target only if it responds. The planner skips unreachable hosts anyway.
                 if (answers.answers(row.target())) {
                     remember(row, failure, BARRED_TIMEOUTS * (1L + failuresOf(row)));
                 }
@@ -151,7 +166,7 @@ final class MoveWatch {
             return trouble;
         }
         long leader = answers.leaderOf(row);
-        // A transfer that has not begun may be waiting for another of the same hosts.
+        // Do not count this as a stall: a transfer that has not begun may be queued behind another on the same hosts.
         if (arrival == null
                 || leader == 0
                 || (arrival.bytes() == 0
@@ -163,7 +178,7 @@ final class MoveWatch {
         if (arrival.failure().isEmpty()) {
             patienceNanos += answers.sizeOf(row).bytes() * QUIET_NANOS_PER_BYTE;
         }
-        // Each failure doubles the patience, so that a move that is merely slow ends at last.
+        // Double the timeout for each earlier failure, so that a move that is merely slow eventually succeeds.
         long quietNanos = nowNanos - move.advancedNanos;
         return quietNanos >> Math.min(failuresOf(row), MAX_DOUBLINGS) < patienceNanos
                 ? null
@@ -171,7 +186,7 @@ final class MoveWatch {
                         + Rooms.text(arrival.bytes()) + (arrival.failure().isEmpty() ? "" : "; " + arrival.failure());
     }
 
-    /** Keeps the planner from repeating a move that an operator cancels. */
+    /** Records a move that an operator has canceled, so that the planner does not start it again soon. */
     synchronized void onCancel(GroupRow row, String reason) {
         remember(row, reason, MAX_BARRED_TIMEOUTS);
     }

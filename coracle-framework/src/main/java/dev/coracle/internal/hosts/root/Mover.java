@@ -32,13 +32,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the planner's steps while this host leads the root group, and reports the placement. A new leader needs nothing
- * of its predecessor but the catalogue. Confined to the root group's worker, except for the public methods.
+ * Runs the planner and proposes its steps while this host leads the root group, and reports the placement status. A new
+ * leader needs only the catalogue to continue. Used only on the root group's worker, except for the public methods.
  */
 public final class Mover {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
-    /** A status must show an outage, so it waits no longer for a majority of the hosts. */
+    /**
+     * The longest that a status request waits for a majority of the hosts, since the status must also be available
+     * during an outage.
+     */
     private static final long MAX_CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
     private static final long LONG_PAUSE_NANOS = TimeUnit.HOURS.toNanos(1);
@@ -56,18 +59,18 @@ public final class Mover {
 
     private final MoveWatch watch;
 
-    /** Whether this host has a zone, or a type with a number of replicas. */
+    /** Whether this host has a zone, or a type with a replica count. */
     private final boolean isConfigured;
 
     /** Whether the next round asks the hosts to refine the estimated sizes of their replicas. */
     private boolean lacksHeap;
 
-    /** When this host has learned of the pause, if there is one. */
+    /** The time at which this host learned that moves are paused. */
     private long pausedNanos;
 
     private boolean started;
 
-    /** Whether a round is under way, and whether the catalogue has changed since that began. */
+    /** Whether a planning round is in progress. If the catalogue changes meanwhile, {@link #outdated} is set. */
     private boolean busy;
 
     private boolean outdated;
@@ -101,10 +104,11 @@ public final class Mover {
     }
 
     /**
-     * Called with each state of the catalogue. A cluster without assignments, replica counts, zones or deletions plans nothing.
+     * Handles a new catalogue state. Planning starts only if the cluster has assignments, replica counts, zones or
+     * deletions.
      *
-     * @param last null for the first state
-     * @param isUrgent false if groups were merely created or deleted, which can wait for the next regular round
+     * @param last the previous state, or null for the first one
+     * @param isUrgent false if groups were only created or deleted, which can wait for the next regular round
      */
     void onState(@Nullable CatalogueState last, CatalogueState state, boolean isUrgent) {
         CatalogueState before = Objects.requireNonNullElse(last, CatalogueState.EMPTY);
@@ -120,7 +124,7 @@ public final class Mover {
         }
         if (!started && (isConfigured || state.hasAssignments() || state.deleted() > 0)) {
             started = true;
-            // Hosts come and go without a change of the catalogue.
+            // Plan periodically, because hosts fail and return without any change to the catalogue.
             worker.repeat(this::check, timing.electionNanos());
         }
         if (isUrgent) {
@@ -147,7 +151,7 @@ public final class Mover {
             CatalogueState state = catalogue.get();
             begin(overview(state, answers, watch.judge(state, answers)));
         } catch (RuntimeException e) {
-            // A bug of the planner must not stop this host, since each later leader of the root group would stop too.
+            // Do not stop this host for a bug in the planner, since each later leader of the root group would stop too.
             List<String> failure = List.of("no replicas move, since the planning has failed with " + e);
             if (!failure.equals(warnings)) {
                 LOG.error("the planning of moves has failed", e);
@@ -167,7 +171,7 @@ public final class Mover {
         } else if (steps.isEmpty() || editor.hold().isHeld()) {
             endRound();
         } else {
-            // The next round plans again whatever the outcome.
+            // Do not retry on failure: the next round plans again anyway.
             commands.proposeOwn(
                     new Rearrange(steps),
                     Replies.of(
@@ -191,7 +195,7 @@ public final class Mover {
         return all;
     }
 
-    /** The replicas of deleted groups whose hosts were removed, and so will never report them. */
+    /** Returns stop reports for the replicas of deleted groups on removed hosts, which will never report themselves. */
     private List<Dropped.Stop> orphans(CatalogueState state) {
         Set<Long> members = hosts.get().table().members().keySet();
         return state.deletions().pending().values().stream()
@@ -202,7 +206,7 @@ public final class Mover {
                 .toList();
     }
 
-    /** The catalogue may have taken only some of the steps. Thread-safe. */
+    /** Logs the steps that the catalogue accepted, which may be only some of them, and ends the round. Thread-safe. */
     private void endRound(Overview overview, boolean tookAll) {
         worker.execute(() -> {
             for (Rearrange.Step step : overview.plan().due()) {
@@ -220,7 +224,7 @@ public final class Mover {
         endRound();
     }
 
-    /** The delay lets the changes of several groups share a round. Thread-safe. */
+    /** Ends the round after a short delay, so that changes to several groups share the next round. Thread-safe. */
     private void endRound() {
         worker.schedule(
                 () -> {
@@ -236,7 +240,7 @@ public final class Mover {
         return new Overview(state, answers, new Planner(state, answers).plan(failed));
     }
 
-    /** Replies also without a majority of the hosts, and then says so. */
+    /** Replies with the placement status. Without a majority of the hosts, the status says that it may be stale. */
     public void status(Reply<PlacementStatus> reply) {
         if (root.get() == null || root.hasStopped()) {
             reply.failed(root.notRunning());

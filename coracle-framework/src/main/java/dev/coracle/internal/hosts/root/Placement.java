@@ -30,7 +30,10 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Assembles the parts by which one host's groups follow the catalogue, and passes its changes on to them. Thread-safe. */
+/**
+ * Assembles the components that keep one host's groups in line with the catalogue, and notifies them of its changes.
+ * Thread-safe.
+ */
 public final class Placement {
     private final Catalogue catalogue;
     private final NodeSlot root;
@@ -48,17 +51,22 @@ public final class Placement {
     private final LeaderBalancer balancer;
     private final boolean isRestored;
 
-    /** The protocols of the replicas that run. */
+    /** The membership protocols of the running replicas. */
     private final List<HostedMembership> protocols = new CopyOnWriteArrayList<>();
 
-    /** The last state that the host has acted on; null during the replay. Used only by the root group's worker. */
+    /**
+     * The last catalogue state that the host has acted on, or null during log replay. Used only on the root group's
+     * worker.
+     */
     private @Nullable CatalogueState state;
 
     /**
-     * @param resources those of the root group
-     * @param replicas the number of replicas of each of this host's types that has one, by the name of the type
-     * @param usesZones whether this host has a zone, or one for leaders
-     * @param profile describes this host
+     * Assembles the placement components of a host.
+     *
+     * @param resources the root group's resources
+     * @param replicas the replica counts of those of this host's types that have one, by type name
+     * @param usesZones whether this host has a zone or a leader zone
+     * @param profile supplies this host's profile
      */
     public Placement(
             Catalogue catalogue,
@@ -118,9 +126,10 @@ public final class Placement {
     }
 
     /**
-     * Begins to follow the catalogue. Called once, when the root group's node runs.
+     * Starts to process catalogue changes. Called once, when the root group's node is running.
      *
-     * @param host starts and drops replicas, on the root group's worker. It must act on no other state; see {@link CatalogueFeed}
+     * @param host starts and drops replicas, on the root group's worker; it must act only on the states passed to it
+     *     (see {@link CatalogueFeed})
      */
     public void start(Consumer<CatalogueState> host) {
         new CatalogueFeed(catalogue, resources.worker, current -> {
@@ -147,7 +156,7 @@ public final class Placement {
         return editor;
     }
 
-    /** Tells the catalogue that this host's replica of a deleted group has stopped for good. */
+    /** Reports to the catalogue that this host's replica of a deleted group has stopped permanently. */
     public void report(CatalogueCommand.Dropped.Stop drop) {
         reports.add(drop);
     }
@@ -176,12 +185,15 @@ public final class Placement {
         return mover;
     }
 
-    /** Completes when the host that this one replaces, if any, has been removed. */
+    /** Returns a future that completes when the host that this host replaces, if any, has been removed. */
     public CompletableFuture<Done> replacedHostRemoved() {
         return succession.done();
     }
 
-    /** Removes a host that this leader has demoted for a joiner, once it is released. A joiner of release a5da3a54 would not. */
+    /**
+     * Removes a host that this leader has demoted for a joining host, once it has no replicas. A joiner of release
+     * a5da3a54 would not remove it.
+     */
     void removeWhenReleased(long joiner, long replaced) {
         resources.worker.execute(succession(joiner, replaced)::watch);
     }
@@ -201,7 +213,10 @@ public final class Placement {
         }
     }
 
-    /** Why declared groups do not exist yet, and on the hosts' leader, which groups still need a host that no longer votes. */
+    /**
+     * Returns warnings about declared groups that do not exist yet and blocked joins. On the root group's leader, they
+     * also cover placement obstacles.
+     */
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>(declarers.warnings());
         warnings.addAll(joinGuard.warnings());
@@ -210,7 +225,7 @@ public final class Placement {
                 warnings.addAll(mover.warnings());
             }
             for (long learner : hosts.get().configuration().learners()) {
-                // The mover knows whether an assigned group is merely being moved.
+                // Skip assigned groups: the mover reports those, since it knows whether they are merely being moved.
                 List<GroupRow> groups = catalogue.state().groupsOn(learner).stream()
                         .filter(row -> row.assignment() == null)
                         .toList();
@@ -223,18 +238,21 @@ public final class Placement {
         return warnings;
     }
 
-    /** Such a host, as on a developer's machine, lacks copies by choice, like a single member. */
+    /**
+     * Returns whether the cluster has only ever had this host. Such a cluster, as on a developer's machine, is
+     * unreplicated on purpose.
+     */
     private boolean hasAlwaysBeenAlone() {
         MemberTable table = hosts.get().table();
         return table.members().size() == 1 && table.removed().isEmpty() && !isRestored;
     }
 
-    /** The rules of a hosted group's leader. */
+    /** Returns the membership rules for a hosted group's leader. */
     public LeaderRules rules(GroupRow row) {
         return new HostedRules(catalogue, row.name(), row.clusterId());
     }
 
-    /** Creates a replica's protocol, which follows the catalogue until the replica stops. */
+    /** Creates a replica's membership protocol, which receives catalogue changes until the replica stops. */
     public HostedMembership protocol(GroupRow row, GroupEngine<?, ?, ?> group, MemberResources groupResources) {
         HostedMembership protocol = new HostedMembership(
                 row,
@@ -248,7 +266,7 @@ public final class Placement {
                 groupResources.timing);
         protocols.add(protocol);
         var unused = groupResources.lifecycle.stopped().thenRun(() -> protocols.remove(protocol));
-        // The row may have changed since the host decided to start the replica.
+        // Update it now, because the row may have changed since the host decided to start the replica.
         resources.worker.execute(() -> update(protocol));
         return protocol;
     }

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes a line for each move, creation and deletion. */
+/** Logs a message for each replica move, and for each creation and deletion of a group. */
 final class PlacementLog {
     private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
 
     private PlacementLog() {}
 
-    /** Called on the host that has had a step logged, which alone knows the reason. */
+    /** Logs a placement step. Called on the host that proposed the step, since only that host knows the reason. */
     static void onStep(Rearrange.Step step, Survey answers, String reason) {
         GroupRow row = step.expected();
         List<Long> hosts = step.layout().hosts();
@@ -41,7 +41,10 @@ final class PlacementLog {
         }
     }
 
-    /** Called on the leader of the hosts for each row that has changed. The first shard stands for a set that is created or deleted. */
+    /**
+     * Logs a creation, a deletion or the end of a move. Called on the root group's leader for each changed row. A shard
+     * set is logged once, for its first shard.
+     */
     static void onChange(@Nullable GroupRow old, @Nullable GroupRow row, Duration ageOfMove) {
         if (old != null && (row == null || row.id() != old.id()) && isFirst(old)) {
             LOG.info("{}: deleted on request", nameOfSet(old));

@@ -18,9 +18,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 
 /**
- * Asks hosts for the reports of their replicas, by a call that all releases answer. Thread-safe.
+ * Collects the replica reports of several hosts, using a call that all releases support. Thread-safe.
  *
- * @param own gives this host's reports by a deadline
+ * @param own supplies this host's reports by the given deadline
  */
 public record ReplicaSurvey(
         long host,
@@ -29,10 +29,10 @@ public record ReplicaSurvey(
         Caller caller,
         Timing timing) {
 
-    /** The reports of the hosts that have answered, by their ids and then by the cluster ids of the groups. */
+    /** The reports of the hosts that responded, by host ID and then by the group's cluster ID. */
     public record Answers(Map<Long, Map<Long, ReplicaReport>> hosts) {
 
-        /** The reports of one group, by host. */
+        /** Returns the reports for one group, by host ID. */
         public Map<Long, ReplicaReport> of(GroupRow row) {
             Map<Long, ReplicaReport> found = new TreeMap<>();
             hosts.forEach((id, reports) ->
@@ -41,7 +41,7 @@ public record ReplicaSurvey(
         }
     }
 
-    /** Completes within the timeout, and never fails. */
+    /** Asks the given hosts for their reports. The future completes within the timeout, and never fails. */
     public CompletableFuture<Answers> ask(List<Long> hosts, Duration timeout) {
         Map<Long, Map<Long, ReplicaReport>> answers = new ConcurrentHashMap<>();
         return CompletableFuture.allOf(hosts.stream()

@@ -25,11 +25,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of the leader of a host's root group. Its check of the majority protects no other group, so a host is released only
- * when every group has removed its replica there, after a check of its own.
+ * The membership rules for the leader of the root group. Its own majority check protects no other group, so a host may
+ * leave only after every group has removed its replica there, after its own check.
  */
 public final class RootRules extends NativeLeaderRules {
-    /** The time that a wait leaves for a last try, whose failure is final. Otherwise a timeout would replace its reason. */
+    /**
+     * The time that a wait reserves for a last attempt, whose failure is final. Otherwise the caller would see a
+     * timeout instead of the reason.
+     */
     private static final long LAST_TRY_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 
     private static final int MAX_NAMED_GROUPS = 5;
@@ -44,7 +47,10 @@ public final class RootRules extends NativeLeaderRules {
         this.catalogue = catalogue;
     }
 
-    /** How long the removal of a host may take. Each group changes its members twice, and may have to move its leader. */
+    /**
+     * Returns the timeout for removing a host. It grows with the number of groups, since each changes its members twice
+     * and may have to move its leader.
+     */
     public static Duration removalTimeout(Duration requestTimeout, int groups) {
         return requestTimeout.compareTo(PendingRequests.MAX_TIMEOUT) > 0
                 ? requestTimeout
@@ -121,7 +127,7 @@ public final class RootRules extends NativeLeaderRules {
         }
     }
 
-    /** One wait, which looks at the catalogue whenever that changes. */
+    /** Waits until some hosts have no replicas left, checking at each change of the catalogue. */
     private final class Release implements Runnable {
         private final List<Long> hosts;
         private final Reply<Done> reply;

@@ -15,9 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Removes the host that a joiner has replaced, once no group has a replica there. The join has only made it a learner, so that a
- * group that cannot change its members keeps no other group from getting its new voter. Runs on the root group's worker,
- * on the joiner and on the leader that has added it.
+ * Removes the host that a joining host has replaced, once no group has a replica there. The join only demotes it to a
+ * learner, so that one group that cannot change its members does not block the others from getting their new voter.
+ * Runs on the root group's worker, on both the joiner and the leader that added it.
  */
 final class Succession {
     private final long host;
@@ -29,7 +29,11 @@ final class Succession {
     private final Timing timing;
     private final CompletableFuture<Done> done = new CompletableFuture<>();
 
-    /** @param replaced 0 if the joiner {@code host} replaces none */
+    /**
+     * Creates the remover for one joining host.
+     *
+     * @param replaced the ID of the replaced host, or 0 if {@code host} replaces none
+     */
     Succession(
             long host,
             long replaced,
@@ -47,15 +51,15 @@ final class Succession {
         this.timing = timing;
     }
 
-    /** Completes when nothing is left to remove. */
+    /** Returns a future that completes when there is no host left to remove. */
     CompletableFuture<Done> done() {
         return done;
     }
 
-    /** Looks until the replaced host is gone. */
+    /** Polls until the replaced host can be removed, and removes it. */
     void watch() {
         ConfState hosts = membership.get().configuration();
-        // Ids ascend, so a host has replaced none that came after it.
+        // IDs are assigned in ascending order, so a host cannot have replaced one with a higher ID.
         if (replaced == 0
                 || replaced >= host
                 || (hosts.contains(host)

@@ -23,24 +23,27 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Asks the voters of the root group which types they have. The first members of a new group are all those voters, and it never
- * elects a leader unless a majority of them can run it.
+ * Asks the root group's voters which group types they have. Those voters are all initial members of a new group, so it
+ * can elect a leader only if a majority of them has its type.
  */
 public final class TypeSurvey implements Drafter {
-    /** Begins the reason why a replica does not start. NB: released hosts say that they lack a type only by these words. */
+    /**
+     * The prefix of the message for a replica whose type is missing. It must not change, since released hosts report a
+     * missing type only by this text.
+     */
     public static final String MISSING_TYPE = "this host has no type";
 
     /**
-     * The answers to one round.
+     * The responses to one survey.
      *
-     * @param types those of each voter that has answered, by its id
+     * @param types the types of each voter that responded, by host ID
      */
     private record Answers(List<Long> voters, Map<Long, Set<String>> types) {
         boolean majorityHas(String type) {
             return types.values().stream().filter(known -> known.contains(type)).count() > voters.size() / 2;
         }
 
-        /** The voters that have answered without the type. */
+        /** Returns the voters that responded and do not have the type. */
         List<Long> lacking(String type) {
             return voters.stream()
                     .filter(voter -> !types.getOrDefault(voter, Set.of(type)).contains(type))
@@ -89,9 +92,10 @@ public final class TypeSurvey implements Drafter {
     }
 
     /**
-     * Completes on the worker when a majority has all the types, or all voters have answered or failed. Called on the worker.
+     * Asks the voters for their types. The future completes on the worker when a majority has all wanted types, or all
+     * voters have responded or failed. Called on the worker.
      *
-     * @param wanted types that this host has
+     * @param wanted the types to look for, all of which this host has
      */
     private CompletableFuture<Answers> ask(List<Long> voters, Set<String> wanted) {
         CompletableFuture<Answers> result = new CompletableFuture<>();
@@ -122,7 +126,10 @@ public final class TypeSurvey implements Drafter {
                         .collect(Collectors.toSet()));
     }
 
-    /** A host lists the groups that it declares, and those that exist. A group has no cluster id until it exists. */
+    /**
+     * Returns whether a group's status shows that its host has the type. A host also lists existing groups whose type
+     * it lacks, but a group without a cluster ID is one that it declares.
+     */
     private static boolean provesType(GroupStatus group) {
         return group.clusterId() == 0
                 || (group.state() != GroupStatus.State.STARTING
