@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-benchmarks</artifactId>
   <name>Coracle benchmarks</name>
-  <description>What a cluster costs, measured beside what the disk alone costs; and what the core alone does.</description>
+  <description>Benchmarks of a cluster, the write-ahead log, the consensus core and states on disk.</description>
   <properties>
     <!-- JMH writes sources, which are nobody's style. -->
     <checkstyle.excludeGeneratedSources>true</checkstyle.excludeGeneratedSources>

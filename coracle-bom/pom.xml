@@ -9,7 +9,7 @@
   <artifactId>coracle-bom</artifactId>
   <packaging>pom</packaging>
   <name>Coracle BOM</name>
-  <description>The versions of all Coracle modules that belong together, to be imported by applications.</description>
+  <description>The bill of materials: matching versions of all Coracle modules, for applications to import.</description>
   <dependencyManagement>
     <dependencies>
       <dependency><groupId>dev.coracle</groupId><artifactId>coracle-core</artifactId><version>${project.version}</version></dependency>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-cli</artifactId>
   <name>Coracle command line</name>
-  <description>The program behind ./coracle.</description>
+  <description>The command-line program that ./coracle runs.</description>
   <properties>
     <coracle.test.forks>${coracle.test.forks.alone}</coracle.test.forks>
   </properties>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-codec</artifactId>
   <name>Coracle codec</name>
-  <description>The bytes of etcd's raftpb, of raft-rs's eraftpb and of raftify's service, written by hand.</description>
+  <description>Encoders and decoders for etcd's raftpb, raft-rs's eraftpb and raftify's service, without generated code.</description>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-core</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>

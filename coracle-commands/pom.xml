@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-commands</artifactId>
   <name>Coracle commands</name>
-  <description>The commands about clusters, logs and members, for the command line of any application.</description>
+  <description>The cluster, describe and wal commands, which any application can add to its own command line.</description>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>

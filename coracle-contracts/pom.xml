@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-contracts</artifactId>
   <name>Coracle contracts</name>
-  <description>The tests that every implementation of a seam of the node passes, to be used in the scope of tests.</description>
+  <description>Contract tests that every implementation of the node's storage and transport interfaces must pass.</description>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>compile</scope></dependency>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-core</artifactId>
   <name>Coracle core</name>
-  <description>Raft as a pure state machine: no clock, no thread, no file, no socket.</description>
+  <description>The Raft consensus algorithm as a deterministic state machine, without clocks, threads or I/O.</description>
   <properties>
     <coracle.test.forks>${coracle.test.forks.alone}</coracle.test.forks>
     <coracle.test.jvm.long>-XX:+UseSerialGC</coracle.test.jvm.long>

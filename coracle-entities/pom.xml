@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-entities</artifactId>
   <name>Coracle Entities</name>
-  <description>Replicated services in ordinary Java: states, tables, events, timers and messages.</description>
+  <description>Durable, replicated objects in ordinary Java, with tables, timers, messages and an event outbox.</description>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-rocksdb</artifactId></dependency>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-etcd</artifactId>
   <name>Coracle store over etcd's API</name>
-  <description>Serves etcd's v3 API, by gRPC and as JSON, from a member of a store.</description>
+  <description>Serves etcd's v3 API over gRPC and JSON from a member of a Coracle store.</description>
   <properties>
     <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
     <coracle.leaks>true</coracle.leaks>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-examples</artifactId>
   <name>Coracle examples</name>
-  <description>Programs on top of Coracle: a counter, raftify's memstore, etcd's raftexample, and a demonstration that kills a leader.</description>
+  <description>Example programs: a counter, raftify's memstore, etcd's raftexample, and failover demonstrations.</description>
   <properties>
     <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
   </properties>

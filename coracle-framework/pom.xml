@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle</artifactId>
   <name>Coracle framework</name>
-  <description>A replicated state machine in twenty lines: membership, forwarding, linearizable reads, TLS.</description>
+  <description>Replicated state machines with membership changes, request forwarding, linearizable reads and TLS.</description>
   <properties>
     <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
   </properties>

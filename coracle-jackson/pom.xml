@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-jackson</artifactId>
   <name>Coracle Jackson</name>
-  <description>Commands and results of a state machine as JSON, or in another format that Jackson knows.</description>
+  <description>Codecs that serialize a state machine's commands and results with Jackson.</description>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-junit</artifactId>
   <name>Coracle JUnit</name>
-  <description>Extensions for JUnit 5 and 6 that give a test a cluster of three members, or a store, in memory.</description>
+  <description>JUnit 5 and 6 extensions that provide an in-memory cluster of three members, or an in-memory store.</description>
   <properties>
     <!-- Most of the time goes into the first cluster of a JVM. -->
     <coracle.test.forks>1</coracle.test.forks>

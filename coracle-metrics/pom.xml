@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-metrics</artifactId>
   <name>Coracle metrics</name>
-  <description>What a member is doing, for monitoring systems: metrics, health endpoints, Flight Recorder events and a dashboard.</description>
+  <description>Monitoring for members and hosts: Micrometer metrics, health endpoints, Flight Recorder events and a status page.</description>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>

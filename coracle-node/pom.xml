@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-node</artifactId>
   <name>Coracle node</name>
-  <description>The agents around the core, and the seams to log, snapshots, network and state machine.</description>
+  <description>A Raft node that drives the consensus core, and its interfaces to the log, snapshots, network and state machine.</description>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-core</artifactId></dependency>
     <dependency><groupId>org.jctools</groupId><artifactId>jctools-core</artifactId></dependency>

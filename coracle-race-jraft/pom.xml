@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-race-jraft</artifactId>
   <name>Coracle race: SOFAJRaft</name>
-  <description>SOFAJRaft under the load of the race, with the versions of Netty, Protobuf and JCTools that it was built for.</description>
+  <description>The SOFAJRaft adapter for the comparative benchmarks, with the versions of Netty, Protobuf and JCTools that SOFAJRaft needs.</description>
   <properties>
     <jraft.version>1.4.1</jraft.version>
     <!-- Those that SOFAJRaft asks for, in place of the parent's, with which it does not run. -->

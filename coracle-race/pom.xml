@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-race</artifactId>
   <name>Coracle race</name>
-  <description>The same load on Coracle and on other implementations of Raft for the JVM.</description>
+  <description>Comparative benchmarks that run the same load on Coracle and on other Raft implementations for the JVM.</description>
   <properties>
     <aeron.version>1.47.4</aeron.version>
     <curator.version>5.9.0</curator.version>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-rocksdb</artifactId>
   <name>Coracle RocksDB</name>
-  <description>A state machine and a log in RocksDB.</description>
+  <description>A state machine and a log store that use RocksDB.</description>
   <properties>
     <!-- 90 MB with the native code for every platform. -->
     <rocksdb.version>11.8.1</rocksdb.version>

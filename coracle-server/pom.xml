@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-server</artifactId>
   <name>Coracle server</name>
-  <description>The commands store and memstore: one member as a process, with its options, settings files and web server.</description>
+  <description>The store and memstore commands, which run one member as a process with its options, settings files and web server.</description>
   <properties>
     <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
   </properties>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-sim</artifactId>
   <name>Coracle simulation</name>
-  <description>Clusters in simulated time, and the runner of conformance scripts.</description>
+  <description>Deterministic simulation of Raft nodes, and the runner for conformance scripts.</description>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-core</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-codec</artifactId></dependency>

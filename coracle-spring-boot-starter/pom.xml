@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-spring-boot-starter</artifactId>
   <name>Coracle Spring Boot starter</name>
-  <description>A member of a Raft cluster in an application with Spring Boot 3 or 4, configured by its properties.</description>
+  <description>Auto-configuration of Coracle members, clients, stores and entities for Spring Boot 3 and 4.</description>
   <properties>
     <micrometer.version>1.15.12</micrometer.version>
     <!-- The last version that was published. -->

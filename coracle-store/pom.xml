@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-store</artifactId>
   <name>Coracle store</name>
-  <description>Locks, elections, maps and counters, with no state machine to write.</description>
+  <description>A replicated key-value store with distributed locks, leader election, maps and counters.</description>
   <properties>
     <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
   </properties>

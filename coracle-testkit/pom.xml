@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-testkit</artifactId>
   <name>Coracle testkit</name>
-  <description>Whole clusters in simulated time under every fault, and a checker of what their clients saw.</description>
+  <description>Deterministic simulation of whole clusters with fault injection, and a linearizability checker.</description>
   <properties>
     <coracle.test.jvm.long>-XX:+UseSerialGC</coracle.test.jvm.long>
   </properties>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-transport-grpc</artifactId>
   <name>Coracle transport over gRPC</name>
-  <description>Messages, snapshots and requests between our own nodes, and raftify's service, on one gRPC port.</description>
+  <description>The transport for messages, snapshots and requests between Coracle's nodes, and raftify's service, on one gRPC port.</description>
   <properties>
     <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
     <coracle.leaks>true</coracle.leaks>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-transport-http</artifactId>
   <name>Coracle transport over HTTP</name>
-  <description>etcd's rafthttp, byte for byte, over Netty: for clusters that Go nodes share with ours.</description>
+  <description>etcd's rafthttp protocol on Netty, for clusters that include Go nodes.</description>
   <properties>
     <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
     <coracle.leaks>true</coracle.leaks>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>coracle-wal</artifactId>
   <name>Coracle WAL</name>
-  <description>The write-ahead log and the snapshots of a node, in etcd's files.</description>
+  <description>A node's write-ahead log and snapshot files, in etcd's formats.</description>
   <properties>
     <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
   </properties>

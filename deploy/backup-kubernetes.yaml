@@ -23,14 +23,14 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 3
-      # A job that hangs would prevent all later ones.
+      # Without a deadline, a job that hangs would block all later jobs.
       activeDeadlineSeconds: 7200
       template:
         metadata:
           labels: {store-client: "true"}
         spec:
           restartPolicy: Never
-          # Variables for services whose names begin with "coracle" would look like misspelled options.
+          # The environment variables of services whose names begin with "coracle" would be mistaken for misspelled options.
           enableServiceLinks: false
           securityContext:
             runAsNonRoot: true
@@ -43,10 +43,10 @@ spec:
               env:
                 - {name: MEMBERS, value: "store-0.store:60061,store-1.store:60061,store-2.store:60061"}
                 - {name: FOLDER, value: /backups}
-                # Java's own warnings must not get into the backup.
+                # Keeps the JVM's warnings out of the standard output, which carries the backup.
                 - {name: JAVA_TOOL_OPTIONS, value: "-Xlog:all=off:stdout -Xlog:all=warning:stderr"}
               # For S3, add its tool to the image, pipe into `aws s3 cp - s3://BUCKET/unfinished`, and rename with `aws s3 mv`.
-              # Keep pipefail and the renaming: the end of a pipe cannot tell that a backup broke off.
+              # Keep pipefail and the rename, because the reader of a pipe cannot tell that a backup is incomplete.
               command:
                 - bash
                 - -c

@@ -1,20 +1,20 @@
-# Three members of a memstore on one machine, for trying a cluster out. Their web servers are at ports 8001 to 8003.
+# Three members of a memstore on one machine, for evaluation. Their web servers are on ports 8001 to 8003.
 
 x-member: &member
   image: coracle:0.1.0-SNAPSHOT
-  # Status 0 means that the member was stopped or removed. A removed one that is started again joins again.
+  # No restart after exit status 0, which means that the member was stopped or removed. A removed member would rejoin.
   restart: on-failure
-  # The default of 10 s may cut off requests that are under way.
+  # The default of 10 s may abort requests in flight.
   stop_grace_period: 30s
 
 services:
   coracle-1:
     <<: *member
-    # It begins the cluster. With the others' addresses it joins them if its volume is ever lost.
+    # This member bootstraps the cluster. If it loses its volume, it uses the other members' addresses to rejoin.
     command: >-
       memstore --raft-addr 0.0.0.0:60061 --advertise-addr coracle-1:60061 --web-server 0.0.0.0:8001 --data-dir /data
       --companions coracle-2:60061,coracle-3:60061
-    # The web server authenticates nobody, so only this machine reaches it.
+    # The web server has no authentication, so its port is published only on this machine.
     ports: ["127.0.0.1:8001:8001"]
     volumes: ["coracle-1:/data"]
   coracle-2:

@@ -1,7 +1,7 @@
-# Hosts whose number is the replica count; docs/guide/kubernetes.md explains it. The pods run your own application: Spring Boot
-# with coracle-spring-boot-starter, Actuator, a web server on port 8080, and GroupType beans with replicas(3). Set `image` to it.
+# A cluster with one host per pod; see docs/guide/kubernetes.md. Set `image` to your own application: Spring Boot with
+# coracle-spring-boot-starter, Actuator, a web server on port 8080, and GroupType beans with replicas(3).
 
-# The hosts' names. They have to resolve before hosts are ready: no host is ready before it has found the others.
+# The hosts' DNS names. They must resolve for unready pods too, because a host is ready only after it has found the others.
 apiVersion: v1
 kind: Service
 metadata:
@@ -13,7 +13,7 @@ spec:
   ports:
     - {name: raft, port: 60061}
 ---
-# For the application's users: any pod that is ready. Each host reaches all groups.
+# Routes the application's users to any ready pod. Every host can reach all groups.
 apiVersion: v1
 kind: Service
 metadata:
@@ -23,7 +23,7 @@ spec:
   ports:
     - {name: web, port: 8080}
 ---
-# Without TLS, whoever reaches the port of the hosts is trusted. So only they may, and pods with the label shop-client: "true".
+# Without TLS, anyone who can reach the hosts' port is trusted. Admit only the hosts, and pods with the label shop-client: "true".
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -42,7 +42,7 @@ spec:
     - ports:
         - {port: 8080}
 ---
-# One host at a time, however many there are: any two may hold the majority of some group.
+# Evict only one host at a time in a cluster of any size, because any two hosts may form the majority of some group.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -57,14 +57,14 @@ kind: StatefulSet
 metadata:
   name: shop
 spec:
-  # From 3 to 32. To grow, change only this number. Before you lower it, run `coracle cluster drain` for the last pod's host.
+  # From 3 to 32. To scale up, change only this number. Before you scale down, run `coracle cluster drain` for the last pod's host.
   replicas: 3
   serviceName: shop
-  # Otherwise the first pod would wait for the others, which are not started before it is ready.
-  # NB: without the feature gate MaxUnavailableStatefulSet, a rolling update then stops the last pod although an earlier one
-  # is down. Begin an update only while all pods are ready.
+  # With OrderedReady, the first pod would wait for the other pods, which would not start until the first is ready.
+  # Without the feature gate MaxUnavailableStatefulSet, a Parallel rolling update stops the last pod even if an earlier pod
+  # is down. Start an update only while all pods are ready.
   podManagementPolicy: Parallel
-  # A pod that is scaled away keeps its claim. Delete that only after `coracle cluster remove`.
+  # Scaling down keeps the pod's volume claim. Delete the claim only after `coracle cluster remove`.
   persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
   selector:
     matchLabels: {app: shop}
@@ -72,11 +72,11 @@ spec:
     metadata:
       labels: {app: shop}
     spec:
-      # Spring ends its requests, for up to 30 seconds. Then the host hands over its leaderships and closes its log.
+      # Spring completes its requests for up to 30 seconds. The host then transfers its leaderships and closes its log.
       terminationGracePeriodSeconds: 60
-      # Variables for services whose names begin with "coracle" would look like settings.
+      # The environment variables of services whose names begin with "coracle" would be mistaken for settings.
       enableServiceLinks: false
-      # Hosts on one node fail together, so two of them there can take a group's majority.
+      # Spread the hosts, because the failure of a node with two hosts can cost a group its majority.
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -88,23 +88,23 @@ spec:
       #  - maxSkew: 1
       #    topologyKey: topology.kubernetes.io/zone
       #    whenUnsatisfiable: DoNotSchedule
-      #    # Otherwise pods and their volumes settle in two zones if only those have nodes.
+      #    # Without minDomains, pods and volumes end up in two zones if only two zones have nodes.
       #    minDomains: 3
       #    labelSelector:
       #      matchLabels: {app: shop}
-      # With the container's securityContext, this is what the Pod Security Standard "restricted" asks for.
+      # Together with the container's securityContext, this satisfies the Pod Security Standard "restricted".
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
         # Makes the volume writable for that user.
         fsGroup: 65532
-        # Otherwise each mount opens all files to that group.
+        # Without this policy, every mount gives that group access to all files.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: shop
           image: shop:1
-          # Kubernetes itself replaces $(NAME).
+          # Kubernetes expands $(NAME).
           env:
             - name: POD
               valueFrom:
@@ -119,19 +119,19 @@ spec:
             - {name: CORACLE_RAFT_ADDRESS, value: "0.0.0.0:60061"}
             - {name: CORACLE_ADVERTISE_ADDRESS, value: "$(POD).$(DOMAIN):60061"}
             - {name: CORACLE_DATA_DIRECTORY, value: /data}
-            # Kubernetes 1.35 and later copy this label from the node. Without it the variable is empty, and the start fails.
+            # Kubernetes 1.35 and later copy this label from the node. Without the label, the variable is empty and the start fails.
             #- name: CORACLE_HOST_ZONE
             #  valueFrom:
             #    fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
             - {name: MANAGEMENT_ENDPOINT_HEALTH_PROBES_ENABLED, value: "true"}
-            # Pods return with new IP addresses, so Java must not remember the old ones for long.
-            # With less than 2 GiB or two processors, Java may choose the Serial collector, which stops the process for a whole collection.
+            # Restarted pods get new IP addresses, so Java must cache DNS results only briefly.
+            # With less than 2 GiB or two CPUs, Java may default to the Serial collector, which pauses the process for a whole collection.
             - name: JAVA_TOOL_OPTIONS
               value: -Xmx1g -XX:+UseG1GC -Dsun.net.inetaddr.ttl=2 -Dsun.net.inetaddr.negative.ttl=2
           ports:
             - {name: raft, containerPort: 60061}
             - {name: web, containerPort: 8080}
-          # Spring starts its web server after the host, which may wait for the other pods. A restart in that wait does no harm.
+          # Spring starts its web server after the host, which may wait for the other pods. A restart during that wait is harmless.
           startupProbe:
             httpGet: {path: /actuator/health/liveness, port: web}
             timeoutSeconds: 5
@@ -140,11 +140,11 @@ spec:
           livenessProbe:
             httpGet: {path: /actuator/health/liveness, port: web}
             timeoutSeconds: 5
-          # After a start, a host is ready when its replicas have caught up. Rolling updates and evictions wait for that.
+          # After a start, a host is ready when its replicas have caught up. Rolling updates and evictions wait for readiness.
           readinessProbe:
             httpGet: {path: /actuator/health/readiness, port: web}
             timeoutSeconds: 5
-          # A limit for the processor would delay heartbeats.
+          # There is no CPU limit, because throttling would delay heartbeats.
           resources:
             requests: {cpu: 500m, memory: 1536Mi}
             limits: {memory: 1536Mi}

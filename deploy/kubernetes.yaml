@@ -1,6 +1,6 @@
-# A memstore of three members. Set `image` to where your cluster finds the image of `mvn -Pimage package`.
+# A memstore of three members. Build the image with `mvn -Pimage package`, and set `image` to its location in your registry.
 
-# The members' names. They have to resolve before members are ready: no member is ready before it has found the others.
+# The members' DNS names. They must resolve for unready pods too, because a member is ready only after it has found the others.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,7 +12,7 @@ spec:
   ports:
     - {name: raft, port: 60061}
 ---
-# For clients: any member that is ready.
+# Routes clients to any ready member.
 apiVersion: v1
 kind: Service
 metadata:
@@ -22,7 +22,7 @@ spec:
   ports:
     - {name: web, port: 8001}
 ---
-# Whoever reaches the port of the members is trusted as one of them. For TLS (see SECURITY.md), mount a Secret without
+# Anyone who can reach the members' port is trusted as a member. For TLS (see SECURITY.md), mount a Secret without
 # subPath, which would hide renewals, and point CORACLE_CACERT, CORACLE_CERT and CORACLE_KEY at its files. The certificate
 # needs CA:FALSE, the names coracle-0.coracle to coracle-2.coracle, and the usages "server auth" and "client auth".
 apiVersion: networking.k8s.io/v1
@@ -36,7 +36,7 @@ spec:
     - from:
         - podSelector:
             matchLabels: {app: coracle}
-        # For backup-kubernetes.yaml.
+        # Admits the job in backup-kubernetes.yaml.
         - podSelector:
             matchLabels: {coracle-client: "true"}
       ports:
@@ -44,7 +44,7 @@ spec:
     - ports:
         - {port: 8001}
 ---
-# Draining nodes takes one member at a time: of three, two have to run.
+# A node drain may evict only one member at a time, because two of the three must keep running.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -61,9 +61,9 @@ metadata:
 spec:
   replicas: 3
   serviceName: coracle
-  # One after the other, the first member would wait for a majority that is not started before the first is ready.
-  # NB: without the feature gate MaxUnavailableStatefulSet, a rolling update then stops the last pod although an earlier one
-  # is down. Begin an update only while all pods are ready.
+  # With OrderedReady, the first pod would wait for a majority, but the other pods would not start until the first is ready.
+  # Without the feature gate MaxUnavailableStatefulSet, a Parallel rolling update stops the last pod even if an earlier pod
+  # is down. Start an update only while all pods are ready.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: coracle}
@@ -71,21 +71,21 @@ spec:
     metadata:
       labels: {app: coracle}
     spec:
-      # A member hands over leadership, ends its requests and closes its log, which takes a few seconds.
+      # A member needs a few seconds to transfer its leadership, complete its requests and close its log.
       terminationGracePeriodSeconds: 30
-      # Members on one node fail together.
+      # Spread the members, because members on the same node fail together.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {app: coracle}
-      # With the container's securityContext, this is what the Pod Security Standard "restricted" asks for.
+      # Together with the container's securityContext, this satisfies the Pod Security Standard "restricted".
       securityContext:
         runAsNonRoot: true
         # Makes the volume writable for the image's user.
         fsGroup: 65532
-        # Otherwise each mount opens all files to that group.
+        # Without this policy, every mount gives that group access to all files.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       containers:
@@ -95,9 +95,9 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-            # With less than 2 GiB or two processors, Java may choose the Serial collector, which stops the process for a whole collection.
+            # With less than 2 GiB or two CPUs, Java may default to the Serial collector, which pauses the process for a whole collection.
             - {name: JAVA_TOOL_OPTIONS, value: "-XX:+UseG1GC"}
-          # Only coracle-0 may begin a cluster. If its volume was lost, it joins the others instead.
+          # Only coracle-0 may bootstrap the cluster. If it has lost its volume, it joins the other members instead.
           command:
             - sh
             - -c
@@ -117,7 +117,7 @@ spec:
           readinessProbe:
             httpGet: {path: /health/ready, port: web}
             timeoutSeconds: 5
-          # Java takes a quarter of the memory for its heap. A limit for the processor would delay heartbeats.
+          # Java uses a quarter of the memory for its heap. There is no CPU limit, because throttling would delay heartbeats.
           resources:
             requests: {cpu: 500m, memory: 1Gi}
             limits: {memory: 1Gi}

@@ -1,6 +1,6 @@
-# Alerts for Coracle clusters. List this file under `rule_files`, and scrape each cluster as a job of its own.
+# Alerts for Coracle clusters. List this file under `rule_files`, and scrape each cluster as a separate job.
 #
-# Only the leader measures the other members, so those rules aggregate by job and survive a change of leader.
+# Only the leader reports metrics about other members. Rules on those metrics aggregate by job, so they survive a leader change.
 # `and … coracle_version_info` keeps a rule from matching etcd or other programs.
 groups:
   - name: coracle
@@ -10,32 +10,32 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No member of {{ $labels.job }} can be scraped. This alert ends by itself after a day."
+          summary: "No member of {{ $labels.job }} can be scraped. This alert resolves automatically after a day."
       - alert: CoracleNoLeader
         expr: etcd_server_has_leader == 0 and on (job, instance) coracle_version_info
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} knows no leader: it has stopped, is cut off, or a majority is down. On hosts, groups with their own majority still serve."
+          summary: "{{ $labels.instance }} knows no leader: it has stopped or is partitioned, or a majority is down. On hosts, groups with their own majority still serve."
       - alert: CoracleMemberSilent
         expr: max by (job, raft_group, member) (coracle_peer_silent == 1)
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Node {{ $labels.member }} of {{ $labels.job }} does not answer the leader. Start or replace it."
+          summary: "Node {{ $labels.member }} of {{ $labels.job }} does not respond to the leader. Start or replace it."
       - alert: CoracleNoSpareVoter
-        # Clusters of one or two voters never have one.
+        # Excludes clusters of one or two voters, which never have a spare voter.
         expr: max by (job, raft_group) (coracle_tolerated_failures == 0 and coracle_voters >= 3)
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "One more failure takes the majority of the members or hosts of {{ $labels.job }}. Run `coracle cluster status`."
+          summary: "One more failure would leave {{ $labels.job }} without a majority of its members or hosts. Run `coracle cluster status`."
       - alert: CoracleMemberBehind
         expr: max by (job, raft_group, member) (coracle_follower_lag_entries > 10000)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Node {{ $labels.member }} of {{ $labels.job }} lacks more than 10,000 entries."
+          summary: "Node {{ $labels.member }} of {{ $labels.job }} is more than 10,000 entries behind."
       - alert: CoracleApplyStalled
         expr: coracle_oldest_unapplied_age_seconds > 30
         for: 1m
@@ -43,7 +43,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} applies entries more than 30 s late. Read its log."
       - alert: CoracleFrequentElections
-        # A host sums the changes of its groups, so there the mean counts.
+        # A host reports the sum of its groups' leader changes, so the rule uses the mean per group.
         expr: >-
           max by (job, raft_group) (
             (increase(etcd_server_leader_changes_seen_total[15m]) / clamp_min(max_over_time(coracle_groups[15m]), 1)
@@ -71,13 +71,13 @@ groups:
         expr: increase(coracle_snapshot_save_failures_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} could not write a snapshot, so its disk fills. Read its log."
+          summary: "{{ $labels.instance }} could not write a snapshot, so its log keeps growing. Read its log."
       - alert: CoracleCertificateExpires
-        # Lower this for certificates that are renewed less than a week before their end.
+        # Lower this for certificates that are renewed less than a week before they expire.
         expr: coracle_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         labels: {severity: critical}
         annotations:
-          summary: "The certificate of {{ $labels.instance }}, or of its authority, has less than a week left."
+          summary: "The certificate of {{ $labels.instance }}, or of its certificate authority, expires in less than a week."
       - alert: CoracleMixedVersions
         expr: count by (job, raft_group) (count by (job, raft_group, framework_version, application_version) (coracle_version_info)) > 1
         for: 6h
@@ -94,7 +94,7 @@ groups:
         annotations:
           summary: "The store of {{ $labels.job }} has used 80 % of its limit or of a heap. Run `coracle cluster status`."
       - alert: CoracleStoreFull
-        # Keys that come and go at the limit let it refuse only now and then.
+        # Uses a time window, because a store at its limit refuses only intermittently while keys are added and deleted.
         expr: max by (job, raft_group) (max_over_time(coracle_store_growth_refused[5m]) == 1)
         labels: {severity: critical}
         annotations:
@@ -103,7 +103,7 @@ groups:
         expr: increase(coracle_store_lost_holds_total[15m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has lost a lock or an election while it held it. Check network and JVM pauses."
+          summary: "{{ $labels.instance }} has lost a lock or a leadership that it was holding. Check network and JVM pauses."
       - alert: CoracleReplicasStopped
         expr: coracle_groups_stopped > 0
         for: 1m
@@ -111,7 +111,7 @@ groups:
         annotations:
           summary: "Replicas of type {{ $labels.type }} have stopped on {{ $labels.instance }}. Run `coracle cluster groups`."
       - alert: CoracleGroupsWithoutLeader
-        # The new replica of each move is in that state for a while.
+        # Tolerates one replica per move in progress, because a new replica is temporarily in this state.
         expr: >-
           coracle_groups_leaderless > 0
           unless on (job) sum by (job) (coracle_groups_leaderless) <= max by (job) (coracle_placement_moving)
@@ -120,14 +120,14 @@ groups:
         annotations:
           summary: "Groups of type {{ $labels.type }} know no leader on {{ $labels.instance }}. Run `coracle cluster groups`."
       - alert: CoracleGroupsNotLed
-        # Also finds a group whose replicas have all stopped, or whose hosts are all down. Older hosts have only coracle_groups.
+        # Also detects a group whose replicas have all stopped, or whose hosts are all down. Older hosts report only coracle_groups.
         expr: sum by (job, type) (coracle_groups_leading) < max by (job, type) (coracle_groups_in_cluster or coracle_groups)
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "No host of {{ $labels.job }} leads some groups of type {{ $labels.type }}. Run `coracle cluster groups`."
       - alert: CoracleReplicasBehind
-        # The new replica of each move is in that state for a while.
+        # Tolerates one replica per move in progress, because a new replica is temporarily in this state.
         expr: >-
           coracle_groups_behind > 0
           unless on (job) sum by (job) (coracle_groups_behind) <= max by (job) (coracle_placement_moving)
@@ -136,7 +136,7 @@ groups:
         annotations:
           summary: "Replicas of type {{ $labels.type }} on {{ $labels.instance }} have not caught up, or do not vote. Stop no other host."
       - alert: CoracleReplicasWarn
-        # The new replica of each move warns that it does not vote yet.
+        # Tolerates one replica per move in progress, because a new replica warns that it is not a voter yet.
         expr: >-
           coracle_groups_warning > 0
           unless on (job) sum by (job) (coracle_groups_warning) <= max by (job) (coracle_placement_moving)
@@ -163,13 +163,13 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The effects or keys of {{ $labels.job }} are near maxEffectBytes, where commands are refused. Run `coracle cluster effects`."
+          summary: "The effects or idempotency keys of {{ $labels.job }} are near maxEffectBytes, where commands are refused. Run `coracle cluster effects`."
       - alert: CoracleGroupsWithoutSpareVoter
         expr: sum by (job, type) (coracle_groups_at_risk) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "One more failure stops groups of type {{ $labels.type }} in {{ $labels.job }}. Run `coracle cluster groups`."
+          summary: "One more failure would stop groups of type {{ $labels.type }} in {{ $labels.job }}. Run `coracle cluster groups`."
       - alert: CoracleReplicasMissing
         expr: max by (job) (coracle_placement_missing_replicas) > 0
         for: 15m
@@ -181,9 +181,9 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The loss of one zone would stop groups of {{ $labels.job }}, or take the majority of its hosts. Run `coracle cluster placement`."
+          summary: "The loss of one zone would stop groups of {{ $labels.job }}, or leave it without a majority of its hosts. Run `coracle cluster placement`."
       - alert: CoracleMovesStalled
-        # A move that stalls is undone and tried again, so the gauge comes and goes.
+        # Uses a time window, because a stalled move is rolled back and retried, which makes the gauge flap.
         expr: max by (job) (max_over_time(coracle_placement_stalled[5m])) > 0
         for: 15m
         labels: {severity: warning}
@@ -194,16 +194,16 @@ groups:
         for: 20m
         labels: {severity: warning}
         annotations:
-          summary: "Groups of {{ $labels.job }} cannot get to where they should be. Run `coracle cluster placement`."
+          summary: "Groups of {{ $labels.job }} cannot be placed as required. Run `coracle cluster placement`."
       - alert: CoracleBackupOld
-        # For nightly backups. A member that was down may not know the last one yet.
+        # Assumes nightly backups. Uses the minimum, because a member that was down may not know of the last backup yet.
         expr: min by (job, raft_group) (coracle_backup_age_seconds < Inf) > 26 * 3600
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The last complete backup of {{ $labels.job }} is more than 26 hours old."
       - alert: CoracleNoBackup
-        # A new or restored cluster has a night for its first one.
+        # Gives a new or restored cluster one night to take its first backup.
         expr: min by (job, raft_group) (coracle_backup_age_seconds >= 0) == Inf
         for: 26h
         labels: {severity: warning}

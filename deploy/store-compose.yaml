@@ -1,14 +1,14 @@
-# Three members of a store on one machine, for trying a cluster out. etcd's clients connect to the ports 2379, 22379 and 32379,
-# and the status pages are at 8001 to 8003. Nobody is authenticated, so only this machine reaches them.
+# Three members of a store on one machine, for evaluation. etcd clients connect to ports 2379, 22379 and 32379,
+# and the status pages are on ports 8001 to 8003. The ports have no authentication, so they are published only on this machine.
 
 x-member: &member
   image: coracle:0.1.0-SNAPSHOT
   command: >-
     store --founders store-0:60061,store-1:60061,store-2:60061 --raft-address 0.0.0.0:60061
     --listen-client-urls http://0.0.0.0:2379 --web-server 0.0.0.0:8001 --data-directory /data
-  # Status 0 means that the member was stopped or removed. A removed one that is started again joins again.
+  # No restart after exit status 0, which means that the member was stopped or removed. A removed member would rejoin.
   restart: on-failure
-  # The default of 10 s may cut off requests that are under way.
+  # The default of 10 s may abort requests in flight.
   stop_grace_period: 30s
 
 services:

@@ -1,7 +1,7 @@
-# A store of three members; docs/guide/kubernetes.md explains it. Set `image` to where your cluster finds the image of
-# `mvn -Pimage package`.
+# A store of three members; see docs/guide/kubernetes.md. Build the image with `mvn -Pimage package`, and set `image` to its
+# location in your registry.
 
-# The members' names. They have to resolve before members are ready: no member is ready before it has found the others.
+# The members' DNS names. They must resolve for unready pods too, because a member is ready only after it has found the others.
 apiVersion: v1
 kind: Service
 metadata:
@@ -13,7 +13,7 @@ spec:
   ports:
     - {name: raft, port: 60061}
 ---
-# For etcd's clients and the status page: any member that is ready.
+# Routes etcd clients and the status page to any ready member.
 apiVersion: v1
 kind: Service
 metadata:
@@ -24,7 +24,7 @@ spec:
     - {name: etcd, port: 2379}
     - {name: web, port: 8001}
 ---
-# Without TLS, whoever reaches a port is trusted. So only the members may, and pods with the label store-client: "true".
+# Without TLS, anyone who can reach a port is trusted. Admit only the members, and pods with the label store-client: "true".
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -39,7 +39,7 @@ spec:
         - podSelector:
             matchLabels: {store-client: "true"}
 ---
-# Draining nodes takes one member at a time.
+# A node drain may evict only one member at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -54,12 +54,12 @@ kind: StatefulSet
 metadata:
   name: store
 spec:
-  # For more members, change only this number.
+  # To add members, change only this number.
   replicas: 3
   serviceName: store
-  # Otherwise the first pod would wait for the others, which are not started before it is ready.
-  # NB: without the feature gate MaxUnavailableStatefulSet, a rolling update then stops the last pod although an earlier one
-  # is down. Begin an update only while all pods are ready.
+  # With OrderedReady, the first pod would wait for the other pods, which would not start until the first is ready.
+  # Without the feature gate MaxUnavailableStatefulSet, a Parallel rolling update stops the last pod even if an earlier pod
+  # is down. Start an update only while all pods are ready.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: coracle-store}
@@ -67,23 +67,23 @@ spec:
     metadata:
       labels: {app: coracle-store}
     spec:
-      # A member hands over leadership, ends its requests and closes its log, which takes a few seconds.
+      # A member needs a few seconds to transfer its leadership, complete its requests and close its log.
       terminationGracePeriodSeconds: 30
-      # Variables for services whose names begin with "coracle" would look like misspelled options.
+      # The environment variables of services whose names begin with "coracle" would be mistaken for misspelled options.
       enableServiceLinks: false
-      # Members on one node fail together.
+      # Spread the members, because members on the same node fail together.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {app: coracle-store}
-      # With the container's securityContext, this is what the Pod Security Standard "restricted" asks for.
+      # Together with the container's securityContext, this satisfies the Pod Security Standard "restricted".
       securityContext:
         runAsNonRoot: true
         # Makes the volume writable for the image's user.
         fsGroup: 65532
-        # Otherwise each mount opens all files to that group.
+        # Without this policy, every mount gives that group access to all files.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       containers:
@@ -97,10 +97,10 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: metadata.namespace}
             - {name: DOMAIN, value: store.$(NAMESPACE).svc}
-            # The heap that the store's default limits need.
-            # With less than 2 GiB or two processors, Java may choose the Serial collector, which stops the process for a whole collection.
+            # The store's default limits need this heap size.
+            # With less than 2 GiB or two CPUs, Java may default to the Serial collector, which pauses the process for a whole collection.
             - {name: JAVA_TOOL_OPTIONS, value: "-Xmx1g -XX:+UseG1GC"}
-          # Kubernetes itself replaces $(NAME).
+          # Kubernetes expands $(NAME).
           args:
             - store
             - --founders=store-0.$(DOMAIN):60061,store-1.$(DOMAIN):60061,store-2.$(DOMAIN):60061
@@ -114,14 +114,14 @@ spec:
             - {name: raft, containerPort: 60061}
             - {name: etcd, containerPort: 2379}
             - {name: web, containerPort: 8001}
-          # A pod that waits for the others is live, and not ready.
+          # A pod that is waiting for the other members is live but not ready.
           livenessProbe:
             httpGet: {path: /health/live, port: web}
             timeoutSeconds: 5
           readinessProbe:
             httpGet: {path: /health/ready, port: web}
             timeoutSeconds: 5
-          # A limit for the processor would delay heartbeats.
+          # There is no CPU limit, because throttling would delay heartbeats.
           resources:
             requests: {cpu: 500m, memory: 1536Mi}
             limits: {memory: 1536Mi}
