@@ -11,11 +11,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Finds out how many of a group's state machines respond. A member whose machine hangs still votes and stores entries. Applier thread only. */
+/**
+ * Finds out how many of a group's voters have a responsive state machine. A member whose state machine hangs still
+ * votes and stores entries, so Raft does not show this. Used only on the applier thread.
+ */
 public final class ApplierProbe {
     private static final Duration VALIDITY = Duration.ofSeconds(5);
 
-    /** The voters get such slots of the calendar in rotation. The second half of each stays unused, since their clocks differ. */
+    /**
+     * The length of the wall-clock time slots that the voters get in rotation. The second half of each slot stays
+     * unused, to allow for clock skew.
+     */
     private static final long SLOT_MILLIS = 2000;
 
     private static final Duration REPLY_TIME = Duration.ofMillis(SLOT_MILLIS / 4);

@@ -17,15 +17,19 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls that a leader has not proposed yet. Thread-safe.
+ * Queues the calls to a deciding state machine that the leader has not proposed yet. Thread-safe.
  *
- * <p>Invariant: a call is in one place at most, and whoever removes it replies. A call begins only while this member leads. So a former
- * leader runs at most one, which it names to clients and refuses if it hangs, as {@code QueryRunner} does with a query.
+ * <p>Invariant: a call is waiting, running or answered, and whoever removes it must reply. A call starts only while
+ * this member is the leader. A former leader therefore runs at most one call, which it identifies to clients and
+ * refuses if it hangs, as {@code QueryRunner} does with a query.
  */
 final class CallQueue<R extends @Nullable Object> {
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Less than the three election timeouts after which the node hands leadership over. */
+    /**
+     * The time after which a running call counts as hung, in election timeouts. It is less than the three after which
+     * the node hands over its leadership.
+     */
     private static final int HANG_TIMEOUTS = 2;
 
     private static final Failure LATE =
@@ -52,7 +56,7 @@ final class CallQueue<R extends @Nullable Object> {
     private boolean expiryIsDue;
     private Failure notLeading = Replies.failure(Failure.Kind.NO_LEADER, "the member does not lead yet");
 
-    /** The term in which this member leads, or 0. Written under the lock. */
+    /** The term in which this member is the leader, or 0 if it is not. Written under the lock. */
     private volatile long term;
 
     CallQueue(Timing timing, EffectThread worker, long maxBytes) {
@@ -69,7 +73,7 @@ final class CallQueue<R extends @Nullable Object> {
         return waiting.isEmpty();
     }
 
-    /** Returns why the call is not taken, or null. */
+    /** Queues a call and returns null, or returns the reason why the call is refused. */
     synchronized @Nullable Failure add(Waiting<R> call) {
         if (term == 0) {
             return notLeading;
@@ -85,7 +89,10 @@ final class CallQueue<R extends @Nullable Object> {
         return null;
     }
 
-    /** Begins the next call, unless the term of the turn has ended. */
+    /**
+     * Marks the next waiting call as running, and returns it. Returns null if there is none, or if the given term has
+     * ended.
+     */
     synchronized @Nullable Waiting<R> begin(long turnTerm) {
         Check.that(running == null, "a call was neither answered nor refused");
         running = turnTerm == term ? waiting.poll() : null;
@@ -96,7 +103,7 @@ final class CallQueue<R extends @Nullable Object> {
         return running;
     }
 
-    /** Keeps the answer to the running call until the turn ends. */
+    /** Stores the response to the running call until the batch ends, or fails the call if the term has ended. */
     void answer(Waiting<R> call, R answer, long turnTerm) {
         Failure failure;
         synchronized (this) {
@@ -122,7 +129,10 @@ final class CallQueue<R extends @Nullable Object> {
         call.reply.failed(failure);
     }
 
-    /** Removes the turn's answers. Null if its term has ended: its callers were told that nothing is done, so it must propose nothing. */
+    /**
+     * Ends a batch and returns its answered calls. Returns null if its term has ended: the callers were then told that
+     * nothing was applied, so the batch must not be proposed.
+     */
     synchronized @Nullable List<Answered<R>> endTurn(long turnTerm) {
         Check.that(running == null, "a call was neither answered nor refused");
         List<Answered<R>> all = answered;
@@ -130,7 +140,7 @@ final class CallQueue<R extends @Nullable Object> {
         return turnTerm == term ? all : null;
     }
 
-    /** Fails the calls of the term before. The new one is 0 unless this member leads. */
+    /** Sets the term in which this member leads, or 0 if it does not, and fails the calls of the previous term. */
     void setTerm(long next, Failure failure) {
         List<Waiting<R>> failed = new ArrayList<>();
         synchronized (this) {
@@ -164,7 +174,10 @@ final class CallQueue<R extends @Nullable Object> {
         }
     }
 
-    /** The value of {@link MemberList#slowQuery}. */
+    /**
+     * Returns the fingerprint of the running call if it is slow, and otherwise 0. This is reported as
+     * {@link MemberList#slowQuery}.
+     */
     synchronized long slowCall() {
         return running == null || (term != 0 && timing.nanoTime() - runningSinceNanos < SLOW_NANOS)
                 ? 0

@@ -27,18 +27,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives a {@link DecidingStateMachine} its turns while this member leads, proposes their commands, and answers the calls. Under load, each
- * turn begins on the applier as soon as that has applied the command before. Thread-safe.
+ * Runs a {@link DecidingStateMachine} on the leader. In each <em>turn</em>, the state machine handles a batch of calls
+ * and returns one command; this class proposes the command, and responds to the calls once it is applied. Under load,
+ * the next turn starts on the applier thread as soon as the previous command is applied. Thread-safe.
  */
 public final class DecisionLoop<C, R extends @Nullable Object> implements CallTask.Receiver<R>, OwnWork {
-    /** Queries and the other groups of the applier's pool wait meanwhile. */
+    /**
+     * The time budget of one turn. Queries and other groups that share the applier's pool have to wait during a turn.
+     */
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** The caller may try again, but this kind is not sent to the next leader by itself. */
+    /**
+     * The failure of a call during which the state machine threw. The caller may retry, but this kind of failure is not
+     * retried automatically on the next leader.
+     */
     private static final Failure MACHINE_FAILED = Replies.failure(
             Failure.Kind.REFUSED_TRANSFER, "the leader's state machine has failed during the call; see its log");
 
-    /** What decides whether a turn may begin, and what it may do. */
+    /** The components that determine whether a turn may start, and what it may do. */
     public record Conditions(
             BeginPolicy beginPolicy,
             Closure closure,
@@ -58,19 +64,26 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
     private final CallQueue<R> calls;
     private final Alarm alarm;
 
-    /** Invariant: true exactly while one turn is being prepared, runs, or has its command in flight. */
+    /**
+     * True while a turn is being prepared, is running, or has its command in flight. There is at most one such turn.
+     */
     private final AtomicBoolean busy = new AtomicBoolean();
 
-    /** One for each open handover. */
+    /**
+     * The callbacks of the leadership handovers in progress, during which the state machine starts no work of its own.
+     */
     private final List<Runnable> holds = new CopyOnWriteArrayList<>();
 
-    /** Whether something has happened since the last turn began. */
+    /** Whether another turn is needed, because something has happened since the last one started. */
     private volatile boolean wanted;
 
-    /** Whether the last turn found the group full, held or closed. */
+    /** Whether the last turn found the group full, held back, or closed for deletion. */
     private volatile boolean restricted;
 
-    /** The term in which this leader has applied all earlier entries. Before that, its commands would be outdated. */
+    /**
+     * The last term in which this leader has applied all earlier entries. Until then, its commands would be based on
+     * stale state.
+     */
     private volatile long readyTerm;
 
     public DecisionLoop(
@@ -125,14 +138,17 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
         }
     }
 
-    /** Called after each change of the effects, which includes each received message. */
+    /**
+     * Starts a turn if the change may allow more work. Called after each change of the effects, including each received
+     * message.
+     */
     public void onChange() {
         if (restricted || machine.receivedBytes() > 0) {
             wake();
         }
     }
 
-    /** The fingerprint of the call that keeps the machine busy, or 0. */
+    /** Returns the fingerprint of the slow call that is occupying the state machine, or 0 if there is none. */
     public long slowCall() {
         return calls.slowCall();
     }
@@ -141,7 +157,10 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
         calls.setTerm(0, proposals.node().notRunning());
     }
 
-    /** Called when a stop has waited for the applier. A call that still runs may have caused that stop, as with {@code System.exit}. */
+    /**
+     * Refuses the running call, after a stop has waited for the applier thread. That call may have caused the stop, for
+     * example with {@code System.exit}.
+     */
     public void refuseUnfinishedCall() {
         calls.failRunning(
                 Replies.refused(
@@ -177,7 +196,7 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
                                         checked -> proposals.catchUp(deadlineNanos, onApplier)));
             }
         } catch (RuntimeException | Error e) {
-            // Otherwise this member would lead without ever taking another turn.
+            // Stop the member, which would otherwise stay the leader without ever running another turn.
             stop.accept(e);
         }
     }
@@ -218,7 +237,7 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
     private boolean maybePropose(Turn turn) {
         restricted = turn.closed || turn.isHeld() || turn.roomBytes == 0 || turn.receivedTooMuch;
         if (restricted) {
-            // Some of these end without any change in this group.
+            // Poll, because some of these restrictions can end without any change in this group.
             alarm.ringIn(timing.electionNanos(), this::wake);
         }
         if (turn.closed) {
@@ -246,7 +265,8 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
     private void onApplied(Turn turn, List<CallQueue.Answered<R>> answers) {
         try {
             turn.handovers.forEach(Runnable::run);
-            // The real thread that watches bursts must not act in a simulation. Callbacks run elsewhere.
+            // Use an unwatched burst, because the watchdog is a real thread that must not act in a simulation.
+            // Callbacks run elsewhere.
             Burst.runUnwatched(
                     answers.size(),
                     () -> answers.forEach(each -> each.call().reply().done(each.answer())));
@@ -272,7 +292,7 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
         private final long roomBytes = conditions.limits.backlog.roomBytes();
         private final boolean receivedTooMuch = conditions.limits.received.isFull();
 
-        /** The most time that any of its calls had left. */
+        /** The longest remaining timeout of the calls in this turn. */
         private long patienceNanos;
 
         Turn(long term) {

@@ -15,9 +15,15 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Describes a group's pending effects: for the status, its warnings and the refusal of commands. Thread-safe, and never blocks. */
+/**
+ * Describes a group's pending effects, for its status, its warnings and the messages that refuse commands. Thread-safe,
+ * and never blocks.
+ */
 public final class EffectReport {
-    /** How long effects may wait before that is a warning: after a failure, and without one. */
+    /**
+     * How long effects may be pending after a failed delivery before a warning is reported. Without a failure,
+     * {@link #PATIENCE} applies.
+     */
     private static final Duration FAILED_PATIENCE = Duration.ofSeconds(2);
 
     private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -56,7 +62,7 @@ public final class EffectReport {
     }
 
     public EffectsStatus status() {
-        // Read first, so that work which becomes a backlog meanwhile is not missed.
+        // Read the stored work first, so that work that moves to a backlog in the meantime is not missed.
         StoredWork stored = storedWork();
         Origin origin = state.origin();
         EffectState.Counts counts = state.counts();
@@ -119,14 +125,17 @@ public final class EffectReport {
             return MessageSender.HELD;
         }
         String problem = leads() ? dispatcher.problemOf(address) : "";
-        // The dispatcher learns of the release only at its next try.
+        // Hide a stale "held" problem: the dispatcher notices a release only at its next attempt.
         return (problem.equals(Publishers.HELD) || problem.equals(MessageSender.HELD))
                         && state.origin().publishingCluster() == clusterId
                 ? ""
                 : problem;
     }
 
-    /** Only the leader warns, since all members have the same effects. */
+    /**
+     * Returns warnings about late effects and nearly full limits. Only the leader reports them, since all members have
+     * the same effects.
+     */
     public List<String> warnings() {
         if (!state.isUsed() || !leads()) {
             return List.of();
@@ -171,7 +180,7 @@ public final class EffectReport {
                         + (part.isFull() ? "; it refuses commands" : "; there it will refuse commands"));
             }
         }
-        // Expired keys stay until new ones need their room.
+        // Do not warn if expired keys fill the space, since those may stay until new keys need it.
         if (limits.keys.fill() >= WARNING_FILL
                 && since(counts.firstExpiryMillis()).compareTo(PATIENCE) < 0) {
             warnings.add(limits.keys.describe() + "; there it refuses new keys until old ones expire");
@@ -193,7 +202,7 @@ public final class EffectReport {
         return problem;
     }
 
-    /** Whether the last try for a backlog in a leader's status has failed. */
+    /** Returns whether the last delivery attempt for a backlog has failed, according to a leader's status. */
     public static boolean hasFailed(EffectsStatus.Backlog backlog) {
         return !List.of("", SLOW_PUBLISHER, SLOW_GROUP).contains(backlog.problem());
     }
@@ -208,7 +217,10 @@ public final class EffectReport {
                 + "\"";
     }
 
-    /** Names the largest outbox, whose problem may be the same refusal by a group further on. */
+    /**
+     * Returns the failure for a command that a full limit refuses. It names the largest outbox, whose recipient may
+     * itself be full.
+     */
     Failure overloaded(Limits.Part full) {
         String cause = full.equals(limits.backlog)
                 ? state.pending().stream()
