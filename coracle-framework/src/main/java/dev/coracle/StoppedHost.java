@@ -15,11 +15,9 @@ import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.checkpoint.CheckpointStore;
 import dev.coracle.internal.checkpoint.Checkpoints;
-import dev.coracle.internal.directory.AgreementFile;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.StoredHost;
-import dev.coracle.internal.effects.state.AgreementStore;
 import dev.coracle.internal.settings.TypeSettings;
 import dev.coracle.internal.settings.Version;
 import dev.coracle.internal.state.Envelope;
@@ -324,27 +322,9 @@ public final class StoppedHost implements AutoCloseable {
         }
         HostBackup.of(catalogue, sources.keySet())
                 .write(
-                        (group, target) -> Objects.requireNonNull(sources.get(group))
-                                .backupGroup(
-                                        group, agreedBy(hosts, Objects.requireNonNull(catalogue.group(group))), target),
+                        (group, target) ->
+                                Objects.requireNonNull(sources.get(group)).backupGroup(group, target),
                         out);
-    }
-
-    /**
-     * Returns the range of agreed effect digests from the replica that disagreed most recently. The replica with the
-     * most recent log is not used, because it may be a leader that ran changed code.
-     */
-    private static AgreementStore.Range agreedBy(List<StoppedHost> hosts, GroupRow group) {
-        return hosts.stream()
-                .filter(host -> host.hasReplicaOf(group))
-                .map(host -> host.agreedIn(group.name()))
-                .max(Comparator.comparingLong(AgreementStore.Range::after)
-                        .thenComparingLong(AgreementStore.Range::last))
-                .orElseThrow();
-    }
-
-    private AgreementStore.Range agreedIn(String group) {
-        return AgreementFile.ofReplica(world.disk(), stored.directoryOf(group)).read();
     }
 
     /**
@@ -392,20 +372,15 @@ public final class StoppedHost implements AutoCloseable {
      * @throws IllegalArgumentException if the group is not one of this host's {@link #groups}
      */
     public void backupGroup(String group, OutputStream out) throws IOException, StorageException {
-        backupGroup(group, agreedIn(group), out);
-    }
-
-    private void backupGroup(String group, AgreementStore.Range agreed, OutputStream out)
-            throws IOException, StorageException {
         LogContents log = logOf(group);
         if (log.snapshot().index() == 0) {
-            write(group, log, agreed, InputStream.nullInputStream(), 0, out);
+            write(group, log, InputStream.nullInputStream(), 0, out);
             return;
         }
         SnapshotStore snapshots = CheckpointStore.forStreams(
                 new Checkpoints(world.disk(), FileSnapshotStore.forReading(world.disk(), log.snapshots(), 0)));
         try (SnapshotStore.Source source = snapshots.open(0, log.snapshot().id())) {
-            write(group, log, agreed, source.data(), source.size(), out);
+            write(group, log, source.data(), source.size(), out);
         }
     }
 
@@ -422,13 +397,7 @@ public final class StoppedHost implements AutoCloseable {
      * Writes a group's backup, and appends an entry with the version that the hosts require, because the group's own
      * log does not record it.
      */
-    private void write(
-            String group,
-            LogContents log,
-            AgreementStore.Range agreed,
-            InputStream data,
-            long dataBytes,
-            OutputStream out)
+    private void write(String group, LogContents log, InputStream data, long dataBytes, OutputStream out)
             throws IOException, StorageException {
         ClusterFile file = stored.file();
         GroupRow row = stored.row(group);
@@ -451,7 +420,7 @@ public final class StoppedHost implements AutoCloseable {
                             .read(
                                     log.snapshot().index() + 1,
                                     log.lastIndex(),
-                                    entry -> pass(entry, sink.skipping(skipped).agreeing(agreed)));
+                                    entry -> pass(entry, sink.skipping(skipped)));
                     sink.accept(last);
                 },
                 out);

@@ -3,10 +3,10 @@ package dev.coracle;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.LastEvent;
-import dev.coracle.internal.backup.AgreedDigests;
 import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupHead;
 import dev.coracle.internal.backup.Refounding;
+import dev.coracle.internal.backup.RestoredDigests;
 import dev.coracle.internal.backup.RestoredLog;
 import dev.coracle.internal.backup.SmallRevisions;
 import dev.coracle.internal.base.Ids;
@@ -235,7 +235,7 @@ public final class StoppedMember implements AutoCloseable {
         try (DataDirectory directory = lock(world.disk(), path, logStore)) {
             directory.beginRestore();
             FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), GROUP);
-            AgreedDigests agreed = new AgreedDigests();
+            RestoredDigests agreed = new RestoredDigests();
             Version required;
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
                 required = fill(log, streams(world, snapshots), reader, agreed);
@@ -260,7 +260,7 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /** Writes the backup's snapshot and entries to storage, and returns the version that the backup requires. */
-    private static Version fill(LogStore log, SnapshotStore snapshots, Backup.Reader reader, AgreedDigests agreed)
+    private static Version fill(LogStore log, SnapshotStore snapshots, Backup.Reader reader, RestoredDigests agreed)
             throws IOException, StorageException {
         log.recover(GROUP);
         long id = reader.head().id();
@@ -389,8 +389,7 @@ public final class StoppedMember implements AutoCloseable {
                         dataBytes,
                         last.index()),
                 data,
-                sink -> forEachEntry(
-                        sink.skipping(skipped).agreeing(agreements().read())),
+                sink -> forEachEntry(sink.skipping(skipped)),
                 out);
     }
 

@@ -303,9 +303,9 @@ class ChangedApplicationTest {
         assertAccepted(host(0, PREVIOUS));
     }
 
-    /** The file was written when backups began to flag the agreed digests. It has one payment. Never write it again. */
+    /** The file is a backup of level 8 with one payment, whose digests carry a flag in their context. Never write it again. */
     @Test
-    void anEarlierBackupStillTellsWhatWasAgreed() throws IOException {
+    void aBackupOfLevel8StillRefusesAChangedApplication() throws IOException {
         try (InputStream fixture = getClass().getResourceAsStream("/agreed-1/backup")) {
             fixture.transferTo(backup);
         }

@@ -4,7 +4,6 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.effects.state.AgreementStore;
 import dev.coracle.internal.state.SkipFlag;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.ConfState;
@@ -55,14 +54,6 @@ public final class Backup {
          */
         default EntrySink skipping(List<Long> indexes) {
             return entry -> accept(indexes.contains(entry.index()) ? SkipFlag.addTo(entry) : entry);
-        }
-
-        /**
-         * Returns a sink that flags the digests in the given range (see {@link AgreedDigests}), and passes all entries
-         * to this sink.
-         */
-        default EntrySink agreeing(AgreementStore.Range agreed) {
-            return entry -> accept(AgreedDigests.flag(entry, agreed));
         }
     }
 

@@ -5,7 +5,6 @@ import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.effects.state.AgreementStore;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.settings.Timing;
 import dev.coracle.internal.state.Envelope;
@@ -314,8 +313,7 @@ public final class CutSender implements AutoCloseable {
                         "entry " + part.first
                                 + " is gone, since the replica was restarted, has received a snapshot, or has a full disk: start the backup again");
             }
-            AgreementStore.Range agreed = part.source.detector().agreed();
-            entries.forEach(entry -> out.bytes(EtcdCodec.INSTANCE.entries().encode(AgreedDigests.flag(entry, agreed))));
+            entries.forEach(entry -> out.bytes(EtcdCodec.INSTANCE.entries().encode(entry)));
             part.first += entries.size();
             part.term = entries.get(entries.size() - 1).term();
         } else if (part.first == part.last + 1) {

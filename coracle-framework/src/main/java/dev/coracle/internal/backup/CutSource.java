@@ -5,7 +5,6 @@ import dev.coracle.internal.base.Replies;
 import dev.coracle.internal.effects.leader.AddressBook;
 import dev.coracle.internal.effects.leader.Control;
 import dev.coracle.internal.effects.leader.ControlTask;
-import dev.coracle.internal.effects.state.ChangeDetector;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.request.Attempt;
@@ -31,7 +30,6 @@ public record CutSource(
         BackupSource snapshots,
         LogHolds holds,
         EffectState effects,
-        ChangeDetector detector,
         Control control,
         Route route,
         NodeSlot node,

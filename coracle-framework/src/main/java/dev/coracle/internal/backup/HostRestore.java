@@ -253,7 +253,7 @@ public final class HostRestore {
                     CheckpointStore.forStreams(new Checkpoints(world.disk(), files.snapshotFiles(key)));
             makeRoom(log, 0);
             SmallRevisions small = SmallRevisions.ifWanted(revisions, traits);
-            AgreedDigests agreed = new AgreedDigests();
+            RestoredDigests agreed = new RestoredDigests();
             Backup.EntrySink entries = entry -> commit(log, agreed.take(entry));
             Refounding group = new Refounding(id, small == null ? entries : small.beforeEntries(entries));
             RestoredLog.Snapshots store = RestoredLog.Snapshots.of(snapshots, log);

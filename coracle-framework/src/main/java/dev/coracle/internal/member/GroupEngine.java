@@ -478,7 +478,6 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 backups,
                 replica.logHolds(),
                 rules.state(),
-                rules.detector(),
                 effects.control(),
                 route,
                 node,

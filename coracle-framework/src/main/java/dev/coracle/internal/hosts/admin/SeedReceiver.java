@@ -3,8 +3,8 @@ package dev.coracle.internal.hosts.admin;
 import dev.coracle.World;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
-import dev.coracle.internal.backup.AgreedDigests;
 import dev.coracle.internal.backup.RestoreStep;
+import dev.coracle.internal.backup.RestoredDigests;
 import dev.coracle.internal.backup.RestoredLog;
 import dev.coracle.internal.base.Done;
 import dev.coracle.internal.base.Ids;
@@ -49,7 +49,7 @@ public final class SeedReceiver {
     /** A restored log that is being written, or is waiting to be listed in the catalogue. */
     private static final class Stage {
         final LogStore log;
-        final AgreedDigests agreed = new AgreedDigests();
+        final RestoredDigests agreed = new RestoredDigests();
         long renewedNanos;
         int pieces;
         SnapshotStore.@Nullable Sink sink;
