@@ -16,7 +16,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The implementation of {@link EntityAdmin}. */
+/** Implements {@link EntityAdmin} by sending requests to the shards' leaders. */
 public record AdminClient(Router router) implements EntityAdmin {
     @Override
     public CompletableFuture<EntityReport> inspect(String key) {
@@ -61,7 +61,7 @@ public record AdminClient(Router router) implements EntityAdmin {
         return sendToAll(new Input.ListPaused());
     }
 
-    /** Returns the sorted union of the classes in the shards' responses. */
+    /** Sends a request to all shards, and returns the sorted union of the command classes in their responses. */
     private CompletableFuture<List<String>> sendToAll(Input request) {
         return IntStream.range(0, router.shards())
                 .mapToObj(shard -> router.<List<String>>request(

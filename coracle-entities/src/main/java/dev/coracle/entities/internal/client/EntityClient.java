@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The implementation of {@link Entities}. */
+/** Implements {@link Entities} by encoding commands and queries, and sending each to the shard of its entity. */
 public final class EntityClient<S> implements Entities<S> {
     private final Schema<S> schema;
     private final Router router;

@@ -15,9 +15,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The first rows of some shards. Invariant: those shards have no other row before the last of these. */
+/**
+ * One page of rows, merged from several shards in key order. Invariant: those shards have no other row before the last
+ * one in the page.
+ */
 record MergedPage<V>(List<Page.Entry<byte[], V>> rows, boolean hasMore) {
-    /** Asks all shards for their {@link Listing}s. */
+    /** Requests a {@link Listing} from every shard, and merges them into one page. */
     static <V> CompletableFuture<MergedPage<V>> of(
             Router router,
             Input request,

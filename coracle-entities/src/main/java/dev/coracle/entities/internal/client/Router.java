@@ -14,11 +14,14 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The way to the shards of one type. */
+/** Routes requests to the shards of one entity type. */
 public final class Router {
-    /** The way to one shard. */
+    /** A connection to one shard. */
     public interface Shard {
-        /** As {@code RaftClient.call}. */
+        /**
+         * Sends a request to the shard's leader, and converts the response with {@code reader}, as
+         * {@code RaftClient.call} does.
+         */
         <T extends @Nullable Object> CompletableFuture<T> call(
                 Input request, DecidingStateMachine.Mode mode, @Nullable Duration timeout, Function<Answer, T> reader);
     }
@@ -47,7 +50,10 @@ public final class Router {
         return shardOfKey.applyAsInt(key);
     }
 
-    /** Calls a shard, with the checks and errors that all requests share. */
+    /**
+     * Sends a request to a shard. Throws if called inside a command or query, and reports an undecodable response as a
+     * {@code RaftException}.
+     */
     <T extends @Nullable Object> CompletableFuture<T> request(
             int shard,
             Input request,

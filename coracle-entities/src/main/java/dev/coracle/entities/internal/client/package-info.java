@@ -1,4 +1,4 @@
-/** Sends requests to the shards. */
+/** The client side of entities, which routes commands, queries and admin requests to the shards. */
 @NullMarked
 package dev.coracle.entities.internal.client;
 

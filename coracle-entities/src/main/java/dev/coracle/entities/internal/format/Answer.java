@@ -5,9 +5,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a caller gets.
+ * A shard's response to a request: an encoded value, or a problem.
  *
- * @param shape the leader's shape of the value, if the caller has another
+ * @param shape the leader's schema of the value if the caller has a different one, and otherwise null
  */
 public record Answer(byte[] value, @Nullable Problem problem, byte @Nullable [] shape) {
     public static final Codec<Answer> CODEC = Codec.records(Answer.class);
@@ -21,7 +21,7 @@ public record Answer(byte[] value, @Nullable Problem problem, byte @Nullable [] 
         return new Answer(EMPTY.value, problem, null);
     }
 
-    /** The value, or the problem as a {@code RaftException}. */
+    /** Returns the encoded value, or throws the problem as a {@code RaftException}. */
     public byte[] orThrow() {
         if (problem != null) {
             throw problem.exception();

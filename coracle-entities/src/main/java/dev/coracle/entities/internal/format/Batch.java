@@ -4,25 +4,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What some commands wrote.
+ * A log entry with the row changes, events and messages of several commands that the leader has run.
  *
- * @param basis the index of the last batch that they have seen
+ * @param basis the log index of the last batch that these commands have seen; this batch is rejected if another one was
+ *     applied since
  */
 public record Batch(long basis, Progress progress, List<Write> writes, List<Emit> events, List<Send> messages)
         implements Input {
-    /** The most that one command adds. */
+    /** The maximum size that one command may add to a batch. */
     public static final int MAX_COMMAND_BYTES = 1 << 20;
 
-    /** No further command begins once a batch has this size. */
+    /** The size at which a batch is full, so that no further command is started. */
     public static final int FULL_BYTES = 512 << 10;
 
-    /** Has room for both, and for the rows in which the last step keeps its own work. */
+    /** The maximum size of a batch: {@link #FULL_BYTES}, plus one more command, plus that step's bookkeeping rows. */
     public static final int MAX_BYTES = 2 << 20;
 
-    /** About what the framework keeps beside each effect. */
+    /** The approximate overhead that the framework stores with each event or message. */
     private static final int EFFECT_OVERHEAD_BYTES = 128;
 
-    /** A null value deletes the row. */
+    /** A change to one row. A null value deletes the row. */
     public record Write(byte[] key, byte @Nullable [] value) {}
 
     public record Emit(String topic, byte[] event) {
@@ -31,7 +32,7 @@ public record Batch(long basis, Progress progress, List<Write> writes, List<Emit
         }
     }
 
-    /** An encoded {@link Letter} for the entity with a key. */
+    /** An outgoing message: an encoded {@link Letter}, with the shard set, type and key of its recipient. */
     public record Send(String shards, String type, String key, byte[] letter) {
         public static Send of(String shards, String type, Letter letter) {
             return new Send(shards, type, letter.to(), Input.CODEC.encode(letter));

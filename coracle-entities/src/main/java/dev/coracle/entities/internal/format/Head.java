@@ -4,20 +4,21 @@ import dev.coracle.Codec;
 import dev.coracle.effects.DecidingStateMachine.StoredWork;
 
 /**
- * The row that each entry writes.
+ * A shard's metadata row, which every log entry updates.
  *
- * @param basis the index of the last accepted batch
- * @param receivedIndex the index of the last message
- * @param receivedBytes the size of all messages that have ever arrived
- * @param received their number
+ * @param basis the log index of the last accepted batch
+ * @param receivedIndex the log index of the last received message
+ * @param receivedBytes the total size of all messages ever received
+ * @param received the number of messages ever received
  */
 public record Head(long basis, long receivedIndex, long receivedBytes, Progress progress, long received) {
     public static final Codec<Head> CODEC = Codec.records(Head.class);
     public static final Head NONE = new Head(0, 0, 0, Progress.NONE, 0);
 
     /**
-     * Returns the size of the inbox, which limits its senders. While {@code takenBytes} may omit the messages of a long
-     * line, the size is estimated from the average message, so that those messages never cause backpressure.
+     * Returns the size of the inbox, which determines the backpressure on senders. If many messages are blocked behind
+     * parked ones, {@code takenBytes} may omit some, so the size is then estimated from the average message. Blocked
+     * messages thus never cause backpressure.
      */
     public long inboxBytes() {
         long bytes = receivedBytes - progress.takenBytes();

@@ -6,7 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that reaches a shard. The log has only {@link Batch} and {@link Letter}. A {@code shape} is the checksum of the caller's shape of the result.
+ * A request or log entry for a shard. Only {@link Batch} and {@link Letter} are stored in the log. In a request,
+ * {@code shape} is the checksum of the caller's schema for the result.
  */
 public sealed interface Input
         permits Batch,
@@ -23,7 +24,7 @@ public sealed interface Input
                 Input.ListPaused {
     Codec<Input> CODEC = Codec.records(Input.class);
 
-    /** A command. */
+    /** A request to run a command on an entity, with an optional idempotency key. */
     record Call(
             String key, byte[] command, int shape, @Nullable String requestKey) implements Input {
         public Call {
@@ -35,7 +36,7 @@ public sealed interface Input
         }
     }
 
-    /** A query. */
+    /** A request to run a query on an entity. */
     record Ask(String key, byte[] query, int shape) implements Input {
         public Ask {
             Texts.entityKey(key);
@@ -43,14 +44,14 @@ public sealed interface Input
         }
     }
 
-    /** Gives the state, or no bytes. */
+    /** A request for an entity's state. The response is empty if the entity does not exist. */
     record Find(String key, int shape) implements Input {
         public Find {
             Texts.entityKey(key);
         }
     }
 
-    /** Gives a {@link Listing} of states. */
+    /** A request for a page of entity states. The response is a {@link Listing}. */
     record ListStates(String after, int limit, int shape) implements Input {
         public ListStates {
             Texts.checkKey("after", after, 0);
@@ -58,21 +59,24 @@ public sealed interface Input
         }
     }
 
-    /** Gives an {@code EntityReport}. */
+    /** An operator's request to inspect an entity. The response is an {@code EntityReport}. */
     record Inspect(String key, int shape) implements Input {
         public Inspect {
             Texts.entityKey(key);
         }
     }
 
-    /** Gives a {@link Listing} of {@code ParkedWork}. */
+    /** A request for a page of parked timers and messages. The response is a {@link Listing} of {@code ParkedWork}. */
     record ListParked(@Nullable WorkId after, int limit, int shape) implements Input {
         public ListParked {
             Texts.checkLimit(limit);
         }
     }
 
-    /** Repeats or discards parked work. Gives one byte, or none if there is no such work. */
+    /**
+     * A request to retry or discard a parked timer or message. The response is one byte, or empty if there is no such
+     * work.
+     */
     record Unpark(WorkId id, boolean discards) implements Input {
         public Unpark {
             Objects.requireNonNull(id, "id");

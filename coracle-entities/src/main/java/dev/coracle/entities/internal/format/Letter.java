@@ -6,11 +6,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message from one entity to another.
+ * A message from one entity to another, with an optional compensating command ({@code refund}).
  *
- * @param fromShards the sender's set; empty if it is the recipient's, so that a copy under another name refunds within itself
- * @param reason set only if this is a refund
- * @param doublings how often the messages that led to it have doubled their number
+ * @param fromShards the sender's shard set; empty if that is also the recipient's, so that a copy restored under
+ *     another name sends refunds to itself
+ * @param reason why the original message was refused, if this message is a refund; otherwise null
+ * @param doublings how many times the chain of messages that led to this one has doubled in number
  */
 public record Letter(
         String to,
@@ -22,7 +23,7 @@ public record Letter(
         @Nullable Problem reason,
         int doublings)
         implements Input {
-    /** Leaves room for the names and the reason that its refund adds. */
+    /** The maximum encoded size. It leaves room for the names and the reason that a refund adds. */
     public static final int MAX_BYTES = Effects.MAX_MESSAGE_BYTES - 2048;
 
     public Letter {
@@ -35,7 +36,7 @@ public record Letter(
         }
     }
 
-    /** The first of a chain. */
+    /** Creates a message that starts a new chain of messages. */
     public Letter(
             String to,
             byte[] command,
@@ -51,7 +52,10 @@ public record Letter(
         return new Letter(to, command, from, fromType, fromShards, refund, reason, count);
     }
 
-    /** What goes back to the sender from an entity of a type; empty without a refund. */
+    /**
+     * Returns the refund that a refusing entity of the given type sends back, or empty if this message has no
+     * compensating command.
+     */
     public Optional<Letter> returned(String type, Problem why) {
         return Optional.ofNullable(refund).map(bytes -> new Letter(from, bytes, to, type, "", null, why, doublings));
     }

@@ -6,9 +6,9 @@ import dev.coracle.entities.Refusal;
 import java.util.Objects;
 
 /**
- * Why a command or query has no result. It has changed nothing.
+ * The reason why a command or query has failed. The failed request has changed nothing.
  *
- * @param code that of a refusal; otherwise empty
+ * @param code the code of a refusal, or the empty string for other kinds
  */
 public record Problem(Kind kind, String code, String text) {
     public enum Kind {
@@ -42,7 +42,7 @@ public record Problem(Kind kind, String code, String text) {
         return new Refusal(code, text);
     }
 
-    /** What the caller gets. */
+    /** Returns the exception with which the caller's future fails. */
     public RaftException exception() {
         RaftException.Kind told = switch (kind) {
             case REFUSED, UNDECODABLE, INVALID_KEY -> RaftException.Kind.REFUSED;

@@ -4,14 +4,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's counters, cursors and pauses. Each batch replaces the shard's progress.
+ * The leader's counters, index cursors and paused command classes. Each batch replaces this record in the shard's
+ * metadata.
  *
- * @param lastId the last number that was assigned to an incarnation, a timer or other work
+ * @param lastId the last ID that was assigned to an entity incarnation, a timer or other work
  * @param takenIndex the log index of the last message that has left the inbox
- * @param takenBytes the size of all messages that have left the inbox, except those that wait in a line behind the
- *     first {@link #LINE_PREFIX}
- * @param parked the number of parked rows
- * @param counts the numbers of other rows
+ * @param takenBytes the total size of the messages that have left the inbox, except those beyond the first
+ *     {@link #LINE_PREFIX} in an entity's queue of blocked messages
+ * @param parked the number of parked timers and messages
+ * @param counts the counts of other rows
  * @param suspicions the pauses, at most one for each command class
  */
 public record Progress(
@@ -30,24 +31,26 @@ public record Progress(
             0, 0, 0, 0, Cursor.END, Cursor.END, Cursor.END, Cursor.END, null, new Counts(0, 0, 0, 0), List.of());
 
     /**
-     * Part of the definition of {@code takenBytes}, and no limit. Release 9e2ff4b3 adds the size of a message when it
-     * moves up into this prefix, so any other accounting would corrupt the size of the inbox when that release leads.
+     * The number of an entity's blocked messages that count toward {@code takenBytes}. It is not a limit. Release
+     * 9e2ff4b3 adds a message's size when it moves up into this prefix, so any other accounting would corrupt the inbox
+     * size when that release leads.
      */
     public static final int LINE_PREFIX = 1000;
 
     /**
-     * For the status. Invariant: each agrees with the rows.
+     * Row counts for the shard's status. Invariant: each matches the stored rows.
      *
-     * @param timers includes parked ones, and those of deleted entities until they are swept
-     * @param taken how many messages have ever left the inbox
-     * @param inLines how many wait in lines
+     * @param timers the number of timers, including parked ones and those of deleted entities that have not been
+     *     removed yet
+     * @param taken the number of messages that have ever left the inbox
+     * @param inLines the number of messages that are blocked behind parked ones
      */
     public record Counts(long timers, long keys, long taken, long inLines) {}
 
     /**
-     * A place in an index by time. Invariant: the index has no entry before it.
+     * A position in a time-ordered index. Invariant: the index has no entry before it.
      *
-     * @param misses how many searches in a row have found nothing
+     * @param misses the number of consecutive searches that have found nothing
      */
     public record Cursor(long timeMillis, long id, int misses) {
         public static final Cursor END = new Cursor(Long.MAX_VALUE, 0, 0);
@@ -58,17 +61,19 @@ public record Progress(
     }
 
     /**
-     * A crash marker: the job that the leader of a term runs first in its next batch.
+     * A crash marker: the job that the leader of a term will run first in its next batch. If the next leader finds the
+     * marker, that job may have caused a crash.
      *
-     * @param ifUnfinished the suspicion that a leader of release 9e2ff4b3 stores if it inherits this mark
+     * @param ifUnfinished the suspicion that a leader of release 9e2ff4b3 stores if it finds this marker
      */
     public record Mark(long term, byte[] row, long id, Suspicion ifUnfinished) {}
 
     /**
-     * A pause of a command class, or a temporary suspicion that release 9e2ff4b3 has stored, which is dropped. That
-     * release treats a pause as its strongest suspicion, so automatic pauses need no level.
+     * A pause of a command class, or a temporary suspicion that release 9e2ff4b3 has stored and this version drops.
+     * That release treats a pause as its strongest suspicion, so automatic pauses need no new format level.
      *
-     * @param endedLeaders the cause of a pause, or for a suspicion the number of crashed leaders
+     * @param endedLeaders a constant that identifies the cause of a pause, or for a suspicion the number of crashed
+     *     leaders
      * @param timeMillis when the pause or the suspicion began
      */
     public record Suspicion(String commandClass, int endedLeaders, long timeMillis) {

@@ -5,7 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** The keys of rows, as {@code docs/internals/entities.md} lists them. The first byte is the kind. Numbers keep their order as unsigned bytes. */
+/**
+ * Builds and parses the keys of a shard's rows, as listed in {@code docs/internals/entities.md}. The first byte is the
+ * kind of row. Numbers are encoded so that unsigned byte order matches numeric order.
+ */
 public final class RowKeys {
     public static final byte STATE = 's';
     public static final byte OWNED = 'r';
@@ -15,7 +18,7 @@ public final class RowKeys {
     public static final byte WAITING = 'w';
     public static final byte PARKED = 'p';
 
-    // The indexes by time, whose values are the keys of other rows.
+    // The kinds of time-ordered indexes. The value of an index entry is the key of another row.
     public static final byte TIMERS = 'T';
     public static final byte RETRIES = 'P';
     public static final byte LINES = 'L';
@@ -29,17 +32,17 @@ public final class RowKeys {
         return all((byte) 'H');
     }
 
-    /** The prefix of all rows of a kind. */
+    /** Returns the key prefix of all rows of a kind. */
     public static byte[] all(byte kind) {
         return new byte[] {kind};
     }
 
-    /** Has no length, so that states are in the order of their keys. */
+    /** Returns the key of an entity's state row. It has no length field, so that states are sorted by entity key. */
     public static byte[] state(String entity) {
         return with(all(STATE), entity);
     }
 
-    /** The prefix of an entity's rows of a kind. */
+    /** Returns the key prefix of an entity's rows of a kind. */
     public static byte[] of(byte kind, String entity) {
         byte[] key = entity.getBytes(UTF_8);
         return ByteBuffer.allocate(ENTITY_OFFSET + key.length)
@@ -53,12 +56,12 @@ public final class RowKeys {
         return with(of(kind, entity), number);
     }
 
-    /** The prefix of a table's rows. */
+    /** Returns the key prefix of the rows in one of an entity's tables. */
     public static byte[] table(String entity, long incarnation, String name) {
         return with(of(OWNED, entity, incarnation), name + '\0');
     }
 
-    /** The prefix of the timers, which are the table without a name. */
+    /** Returns the key prefix of an entity's timers, which are stored as a table with an empty name. */
     public static byte[] timers(String entity, long incarnation) {
         return table(entity, incarnation, "");
     }
@@ -90,12 +93,12 @@ public final class RowKeys {
                 .array();
     }
 
-    /** The smallest key that is greater. */
+    /** Returns the smallest key that is greater than the given key. */
     public static byte[] after(byte[] row) {
         return Arrays.copyOf(row, row.length + 1);
     }
 
-    /** The smallest key that is greater than all with a prefix. */
+    /** Returns the smallest key that is greater than all keys with the given prefix. */
     public static byte[] end(byte[] prefix) {
         int length = prefix.length;
         while (prefix[length - 1] == -1) {
@@ -118,7 +121,7 @@ public final class RowKeys {
         return new String(row, ENTITY_OFFSET, entityEnd(row) - ENTITY_OFFSET, UTF_8);
     }
 
-    /** The number that follows the entity. */
+    /** Returns the number that follows the entity key in a row's key. */
     public static long numberOf(byte[] row) {
         return numberAt(row, entityEnd(row));
     }

@@ -3,7 +3,7 @@ package dev.coracle.entities.internal.format;
 import dev.coracle.Codec;
 import org.jspecify.annotations.Nullable;
 
-/** The values of rows. */
+/** The records that are stored as row values, and their codecs. */
 public final class Stored {
     public static final Codec<State> STATE = Codec.records(State.class);
     public static final Codec<Timer> TIMER = Codec.records(Timer.class);
@@ -14,26 +14,29 @@ public final class Stored {
 
     private Stored() {}
 
-    /** The incarnation is in the keys of the entity's tables and timers, and is never used again. */
+    /**
+     * An entity's encoded state. The incarnation is a unique number that is part of the keys of its tables and timers,
+     * so a recreated entity does not see the old ones.
+     */
     public record State(long incarnation, byte[] value) {}
 
     public record Timer(long timeMillis, long id, byte[] command) {}
 
-    /** The outcome for a request key, and the checksum and length of its command. */
+    /** The stored outcome for an idempotency key. The fingerprint is the checksum and length of the command. */
     public record Kept(
             long fingerprint, byte[] result, @Nullable Problem refusal) {}
 
     /**
-     * The positions of the messages that wait for one entity.
+     * The range of positions in one entity's queue of blocked messages.
      *
-     * @param readyId its id in the index of lines; 0 while a parked message blocks it
+     * @param readyId the queue's ID in the index of unblocked queues, or 0 while a parked message blocks it
      */
     public record Line(long first, long end, long readyId) {}
 
     /**
-     * Has either a message, or the key of a timer's row.
+     * A parked timer or message. It has either the message, or the key of the timer's row.
      *
-     * @param forced whether an operator has asked for the next attempt
+     * @param forced whether an operator has requested the next attempt
      */
     public record Parked(
             long retryMillis,
@@ -41,7 +44,7 @@ public final class Stored {
             Failures failures,
             @Nullable Letter letter,
             byte @Nullable [] timerRow) {
-        /** The level that an operator's pause and {@link #PAUSED_MILLIS} require. */
+        /** The format level that an operator's pause and {@link #PAUSED_MILLIS} require. */
         public static final int PAUSE_LEVEL = 9;
 
         /** Added to the retry time of paused work, which moves that work to the end of the index of retries. */

@@ -7,12 +7,12 @@ import dev.coracle.entities.Page;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
-/** The rules for names, keys and the application's texts. */
+/** Validates names, keys and page limits, and makes the application's strings safe for messages and logs. */
 public final class Texts {
     public static final int MAX_KEY_BYTES = 256;
     public static final int MAX_REASON_CHARS = 500;
 
-    /** That of the framework for groups and topics. */
+    /** The pattern of valid names, which is the same as the framework's for groups and topics. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
 
     private Texts() {}
@@ -63,7 +63,7 @@ public final class Texts {
         }
     }
 
-    /** The beginning of a text, on one line. */
+    /** Returns the beginning of a string in quotes, without control characters. */
     public static String quoted(String text) {
         return '"' + oneLine(shortened(text, 64)) + '"';
     }
@@ -72,7 +72,10 @@ public final class Texts {
         return text.replaceAll("\\p{Cc}", " ");
     }
 
-    /** Returns the throwable, or a copy without control characters and suppressed exceptions. Messages may quote a caller. */
+    /**
+     * Returns the throwable, or if necessary a copy without control characters and suppressed exceptions, since its
+     * messages may contain a caller's input.
+     */
     public static Throwable loggable(Throwable thrown, int maxCauses) {
         Throwable cause = thrown.getCause();
         Throwable safeCause = cause == null || maxCauses == 0 ? null : loggable(cause, maxCauses - 1);
@@ -85,13 +88,16 @@ public final class Texts {
         return copy;
     }
 
-    /** The result is valid Unicode, so it can always be encoded. */
+    /** Truncates a string. The result is valid Unicode, so it can always be encoded. */
     public static String shortened(String text, int maxChars) {
         return new String(
                 (text.length() <= maxChars ? text : text.substring(0, maxChars - 3) + "...").getBytes(UTF_8), UTF_8);
     }
 
-    /** The class, message and place of a throwable, whose methods are the application's code too. */
+    /**
+     * Describes a throwable by its class, message and top stack frame. Never throws, although the throwable's methods
+     * may be application code.
+     */
     public static String describe(Throwable thrown) {
         try {
             StackTraceElement[] trace = thrown.getStackTrace();

@@ -3,7 +3,7 @@ package dev.coracle.entities.internal.format;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Names parked work. Its text is {@code NUMBER@KEY}. */
+/** The ID of a parked timer or message. Its string form is {@code NUMBER@KEY}. */
 public record WorkId(String key, long number) {
     private static final Pattern TEXT = Pattern.compile("(\\d{1,18})@(.+)", Pattern.DOTALL);
 

@@ -1,4 +1,7 @@
-/** The bytes of entries, calls and rows. All records here are formats of {@code Codec.records}, and follow its rules for changes. */
+/**
+ * The binary formats of log entries, requests and rows. All records here are encoded by {@code Codec.records}, so
+ * changes must follow its compatibility rules.
+ */
 @NullMarked
 package dev.coracle.entities.internal.format;
 

@@ -20,13 +20,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds one shard's batches, taking one step of calls, chores and each lane of jobs in rotation. Applier thread only.
+ * Builds the batches of one shard on its leader. It alternates between calls, cleanup work and each queue of jobs
+ * (timers and messages), one step at a time. Used only on the applier thread.
  */
 public final class Batcher {
     /** The maximum number of steps of each kind in a batch. */
     static final int MAX_ROUNDS = 512;
 
-    /** How often a leader that is holding all jobs checks whether they may run. */
+    /** The interval at which a leader that is holding back all jobs checks whether they may run. */
     private static final long HOLD_MILLIS = 50;
 
     /** How often a leader checks whether a pause has ended, since a resume in another shard does not wake it. */
@@ -40,7 +41,7 @@ public final class Batcher {
     private @Nullable Suspects suspects;
     private LanePositions positions = new LanePositions();
 
-    /** Rotates the first step, so that one kind of work cannot fill every batch. */
+    /** A counter that rotates which kind of work goes first, so that one kind cannot fill every batch. */
     private int turns;
 
     public Batcher(Schema<?> schema, String group, RuleRunner<?> rules, RowSource applied, Neighbours neighbours) {
@@ -74,7 +75,7 @@ public final class Batcher {
             }
         } else {
             positions = new LanePositions();
-            // Withdraw this leader's mark, or the next leader would blame a harmless job.
+            // Withdraw this leader's crash marker, or the next leader would blame a harmless job.
             batch.mark = batch.mark != null && batch.mark.term() == turn.term() ? null : batch.mark;
         }
         Collections.rotate(sources, turns++);
@@ -84,7 +85,8 @@ public final class Batcher {
                 () -> batch.bytes() + calls.answerBytes >= Batch.FULL_BYTES
                         || batch.outgoing.bytes() >= Math.max(1, turn.roomBytes()));
         positions.save(queue);
-        // Skipping changes no row, but an empty batch leads to another turn, which continues behind the skipped jobs.
+        // Propose even an empty batch after skipping jobs. That starts another turn, which continues behind the skipped
+        // jobs.
         if (calls.hasAnswered || queue.hasSkipped || batch.hasChanges()) {
             positions.proposedBasis = head.basis();
             return Optional.of(batch.toBatch());
@@ -96,7 +98,10 @@ public final class Batcher {
         return Optional.empty();
     }
 
-    /** Adds the lanes of jobs to a batch's sources, or marks a suspect instead. Returns false if all jobs must wait. */
+    /**
+     * Adds the job queues to a batch's sources of work, or sets the crash marker for a suspected job instead. Returns
+     * false if all jobs must wait.
+     */
     private boolean addJobs(JobRunner jobs, List<BooleanSupplier> sources) {
         Suspects term = jobs.suspects();
         long nowMillis = jobs.batch().nowMillis;
@@ -116,7 +121,10 @@ public final class Batcher {
         return true;
     }
 
-    /** The first round ignores the time limit, so that an empty batch means that no source can continue. */
+    /**
+     * Takes steps from the sources in rotation until the batch is full or the time is up. The first round ignores the
+     * time limit, so that an empty batch means that no source has work.
+     */
     private static void fill(
             List<BooleanSupplier> sources, DecidingStateMachine.Turn<?, ?> turn, BooleanSupplier isFull) {
         for (int round = 0; round < MAX_ROUNDS && !sources.isEmpty(); round++) {

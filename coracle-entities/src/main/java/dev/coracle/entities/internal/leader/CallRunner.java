@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the calls of one batch, each once for its request key. */
+/** Runs the clients' calls for one batch. A command with an idempotency key runs at most once. */
 final class CallRunner {
     private final DecidingStateMachine.Turn<Input, Answer> turn;
     private final BatchDraft batch;
@@ -23,7 +23,10 @@ final class CallRunner {
     private final AdminRequests admin;
     private final Duration keyTime;
 
-    /** Even a refusal needs a batch: only its acceptance proves that the rows were current. */
+    /**
+     * Whether any call has a response. Even a refusal needs a batch, since only its acceptance proves that the rows
+     * were current.
+     */
     boolean hasAnswered;
 
     long answerBytes;
@@ -41,7 +44,7 @@ final class CallRunner {
         this.keyTime = keyTime;
     }
 
-    /** Deals with the next call, and returns whether there was one. */
+    /** Handles the next call, and returns whether there was one. */
     boolean step() {
         DecidingStateMachine.Call<Input, Answer> call = turn.nextCall().orElse(null);
         if (call == null) {
@@ -62,7 +65,10 @@ final class CallRunner {
         return true;
     }
 
-    /** Null if the group has no room for the command's effects. */
+    /**
+     * Runs a command, or returns the stored outcome for its idempotency key. Returns null if the shard has no capacity
+     * for the command's effects.
+     */
     private @Nullable Answer answer(Input.Call call) {
         String requestKey = call.requestKey();
         if (requestKey == null) {

@@ -5,11 +5,12 @@ import dev.coracle.entities.internal.work.BatchDraft;
 import dev.coracle.entities.internal.work.Outgoing;
 
 /**
- * Limits the fan-out of chains of messages. Backpressure cannot stop such a chain, because only running its messages
- * shrinks the inbox. A chain that does not multiply needs no more space, and takes only its share of each batch.
+ * Limits the fan-out of message chains, in which each message sends several more. Backpressure cannot stop such a
+ * chain, because only running its messages shrinks the inbox. A chain that does not multiply needs no more space, and
+ * takes only its share of each batch.
  */
 final class Chains {
-    /** A single message may become 65,536 without any check. */
+    /** The number of times that a chain may double unchecked, which lets one message become 65,536. */
     private static final int FREE_DOUBLINGS = 16;
 
     private static final int MAX_WAITING = 100_000;

@@ -10,9 +10,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pending timer or message.
+ * A pending timer or message, which the leader runs as a command.
  *
- * @param row the key of the job's row: a timer, a message in the inbox or in a line, or parked work
+ * @param row the key of the job's row: a timer, a message in the inbox or in an entity's queue of blocked messages, or
+ *     parked work
  * @param id distinguishes the job from an earlier or later job in the same row
  * @param timerRow the key of the timer's row, or null for a message
  */

@@ -10,14 +10,20 @@ import dev.coracle.entities.internal.work.BatchDraft;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Finds, removes and parks jobs. Reads include the batch's changes, so a timer that was just cancelled is gone. */
+/**
+ * Finds, removes and parks a shard's jobs (timers and messages). Reads include the current batch's changes, so a timer
+ * that was just canceled is not found.
+ */
 final class JobQueue {
-    /** The retry time of a suspect, which puts it before all other retries. */
+    /** The retry time of a job that is suspected of crashing a leader, which puts it before all other retries. */
     static final long SUSPECT_MILLIS = 0;
 
     private static final long MAX_BACKOFF_MILLIS = 300_000;
 
-    /** How often a paused job is checked below level 9, where a leader may be of a release that cannot resume it. */
+    /**
+     * The interval at which a paused job is rechecked below format level 9, where the leader may run a release that
+     * cannot resume it.
+     */
     private static final long RECHECK_MILLIS = 60_000;
 
     private final BatchDraft batch;
@@ -109,7 +115,10 @@ final class JobQueue {
         }
     }
 
-    /** Parks a job that has failed, with exponential backoff. Since the job has returned, it is no longer a suspect. */
+    /**
+     * Parks a failed job for a retry with exponential backoff. The job returned without a crash, so it is no longer
+     * suspected.
+     */
     void park(Job job, String reason) {
         Stored.Failures before = failuresOf(job);
         put(
@@ -118,7 +127,7 @@ final class JobQueue {
                 new Stored.Failures(before.sinceMillis(), before.attempts() + 1, 0, reason));
     }
 
-    /** Parks a job whose leader did not finish it. */
+    /** Parks a job as suspected of a crash, because the previous leader started it and did not finish. */
     void parkAsSuspect(Job job) {
         Stored.Failures before = failuresOf(job);
         put(
@@ -131,7 +140,10 @@ final class JobQueue {
                         "its leader crashed, hung or was replaced while it ran"));
     }
 
-    /** Parks a job until its class is resumed. Paused jobs keep the order of their due times, suspects first. */
+    /**
+     * Parks a job until its command class is resumed. Paused jobs keep the order of their due times, with suspected
+     * jobs first.
+     */
     void parkAsPaused(Job job, int level) {
         if (job.lane() == Job.Lane.PAUSED) {
             skipFirst(Job.Lane.PAUSED);

@@ -24,9 +24,10 @@ record JobRunner(
         PausedClasses paused,
         boolean isOutage) {
     /**
-     * Runs the job that this leader has marked, or parks the job that an earlier leader marked and did not finish.
+     * Handles the crash marker: runs the job that this leader has marked, or parks the job that an earlier leader
+     * marked and did not finish.
      *
-     * @return true if the job is a suspect, in which case nothing else may run in this batch
+     * @return true if the job is suspected of a crash, in which case nothing else may run in this batch
      */
     boolean resolveMark() {
         Progress.Mark mark = batch.mark;
@@ -56,7 +57,10 @@ record JobRunner(
         return job.isSuspect();
     }
 
-    /** Returns the suspect that must run before other jobs, since each of those could have the same bug. */
+    /**
+     * Returns the first job that is suspected of a crash, or null. It must run before other jobs, since they could have
+     * the same bug.
+     */
     @Nullable
     Job firstSuspect() {
         for (Job.Lane lane : new Job.Lane[] {Job.Lane.RETRIES, Job.Lane.PAUSED}) {
@@ -65,14 +69,14 @@ record JobRunner(
                 if (!paused.includes(job) && !isOrphan(job)) {
                     return job;
                 }
-                // Put it away now, because other shards wait while it is the first retry.
+                // Park or remove it now, because other shards wait while it is the first retry.
                 step(lane);
             }
         }
         return null;
     }
 
-    /** Handles the first job of a lane, and returns true if the lane can continue in this batch. */
+    /** Handles the first job of a queue, and returns true if that queue can continue in this batch. */
     boolean step(Job.Lane lane) {
         Job job = jobs.first(lane);
         if (job == null) {
@@ -104,7 +108,10 @@ record JobRunner(
         return true;
     }
 
-    /** Logs that the next batch starts with this job, unless another job has been marked already. */
+    /**
+     * Sets the crash marker, so that the next batch starts with this job. Does nothing if another job is already
+     * marked.
+     */
     void mark(Job job) {
         if (batch.mark == null) {
             batch.mark = new Progress.Mark(
@@ -120,7 +127,7 @@ record JobRunner(
         return timerRow != null && !batch.timers.hasOwner(timerRow);
     }
 
-    /** Returns false if the job remains pending, because the shard has no capacity for its effects. */
+    /** Runs a job. Returns false if the job remains pending, because the shard has no capacity for its effects. */
     private boolean maybeRun(Job job) {
         CommandDraft draft = new CommandDraft(batch);
         Problem problem = rules.run(

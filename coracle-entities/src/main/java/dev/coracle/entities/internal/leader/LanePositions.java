@@ -11,7 +11,10 @@ import java.util.Set;
  * not examine them again in every batch. The positions are dropped when a skipped job may have become runnable.
  */
 final class LanePositions {
-    /** Shorter backpressure is normal, and skipping would only run commands whose changes are then discarded. */
+    /**
+     * How long a shard must be full before jobs are skipped. Shorter backpressure is normal, and skipping would only
+     * run commands whose changes are then discarded.
+     */
     private static final long OUTAGE_MILLIS = 1000;
 
     private enum Full {

@@ -9,15 +9,15 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 
 /**
- * State that one host's replicas of an entity type share. They honor each other's automatic pauses, so that a bug does
- * not crash leaders in every shard. They also retry suspects one at a time, because a crash is blamed on every job that
- * is running on the host. Thread-safe.
+ * Coordinates the handling of poison jobs among one host's replicas of an entity type. They honor each other's
+ * automatic pauses, so that a bug does not crash leaders in every shard. They also retry suspected jobs one at a time,
+ * because a crash is blamed on every job that is running on the host. Thread-safe.
  */
 public final class Neighbours {
-    /** An ordinary failover resolves a mark sooner. */
+    /** The age at which a crash marker counts as stale. An ordinary failover resolves a marker sooner. */
     private static final long STALE_MILLIS = 5000;
 
-    /** For each shard that has a mark or a suspect, the time at which that job was first marked. */
+    /** For each shard that has a crash marker or a suspected job, the time at which that job was first marked. */
     private final Map<String, Long> markedSince = new ConcurrentHashMap<>();
 
     private final Map<String, List<String>> pausedByGroup = new ConcurrentHashMap<>();
@@ -27,7 +27,11 @@ public final class Neighbours {
         this(new AtomicReference<>(""));
     }
 
-    /** @param retryingGroup the group that is retrying a suspect, or an empty string; may be shared among types */
+    /**
+     * Creates the shared state for one entity type.
+     *
+     * @param retryingGroup the group that is retrying a suspected job, or the empty string; may be shared among types
+     */
     public Neighbours(AtomicReference<String> retryingGroup) {
         this.retryingGroup = retryingGroup;
     }
@@ -35,7 +39,7 @@ public final class Neighbours {
     /** Records the progress that a replica has applied. */
     public void note(String group, Progress progress) {
         Progress.Mark mark = progress.mark();
-        // A restored copy has no slash in its name, and must not affect the live shards.
+        // Ignore a restored copy, which has no slash in its name. It must not affect the live shards.
         if (group.contains("/")) {
             List<String> paused = progress.suspicions().stream()
                     .filter(Progress.Suspicion::isAutomaticPause)
@@ -70,7 +74,10 @@ public final class Neighbours {
         return markedSince.values().stream().anyMatch(since -> nowMillis - since > STALE_MILLIS);
     }
 
-    /** Returns true if the group may retry a suspect now. An overdue group displaces one that may be hanging. */
+    /**
+     * Returns true if the group may retry a suspected job now. A group that has waited too long displaces the current
+     * one, which may be hanging.
+     */
     boolean tryBeginRetry(String group, boolean isOverdue) {
         return retryingGroup
                 .updateAndGet(holder -> holder.isEmpty() || isOverdue ? group : holder)

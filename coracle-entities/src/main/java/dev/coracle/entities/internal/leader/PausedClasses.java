@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The command classes whose jobs do not run in one batch. A pause or a resume takes effect in the next batch. */
+/**
+ * The command classes whose timers and messages are paused during one batch. A pause or a resume takes effect in the
+ * next batch.
+ */
 final class PausedClasses {
     /** The classes that are paused in this shard, or automatically in another shard on this host. */
     final Set<String> names;

@@ -10,7 +10,7 @@ import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rule.RuleRunner;
 import dev.coracle.entities.internal.schema.Values;
 
-/** Runs reads on the applied rows, so that no caller sees a batch that may still be rejected. */
+/** Runs queries against the applied rows, so that no caller sees the changes of a batch that may still be rejected. */
 public record Queries(Values<?> states, RuleRunner<?> rules, RowSource applied) {
     public Answer answer(Input request) {
         if (request instanceof Input.Ask ask) {

@@ -3,11 +3,14 @@ package dev.coracle.entities.internal.leader;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.work.Outgoing;
 
-/** Whether a command's effects fit the group. A command without effects always does. */
+/** Checks whether a shard has capacity for a command's events and messages. A command without effects always fits. */
 final class Room {
     private Room() {}
 
-    /** A message must not wait for the inbox to shrink, since only messages shrink it. */
+    /**
+     * Returns whether the effects fit. A full inbox does not block the handling of a message, since only that shrinks
+     * the inbox.
+     */
     static boolean exists(Outgoing effects, boolean isMessage, DecidingStateMachine.Turn<?, ?> turn) {
         return effects.bytes() == 0
                 || (turn.roomBytes() > 0 && (isMessage || effects.messageCount() == 0 || !turn.hasReceivedTooMuch()));

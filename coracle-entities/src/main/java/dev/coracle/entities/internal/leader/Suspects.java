@@ -7,17 +7,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks, for one term, the jobs that may have crashed the previous leader and therefore need a mark. That leader ran
- * at most one batch that it did not log, so these jobs are among the first {@link Batcher#MAX_ROUNDS} of each lane.
+ * Tracks, for one term, the jobs that may have crashed the previous leader and therefore need a crash marker before
+ * they run. That leader ran at most one batch that it did not log, so these jobs are among the first
+ * {@link Batcher#MAX_ROUNDS} of each queue.
  */
 final class Suspects {
-    /** The previous leader's clock may have been ahead. */
+    /** A margin for due times, since the previous leader's clock may have been ahead. */
     private static final long CLOCK_MARGIN_MILLIS = 60_000;
 
-    /** How long a shard's jobs wait while other shards of the host retry their suspects. */
+    /** How long a shard's jobs wait while other shards on the host retry their suspected jobs. */
     private static final long MAX_WAIT_MILLIS = 2000;
 
-    /** How long a new leader lets the suspects of other shards go first during a crash loop. */
+    /** How long a new leader lets other shards' suspected jobs go first during a crash loop. */
     private static final long HEAD_START_MILLIS = 10_000;
 
     private static final class OfLane {
@@ -49,7 +50,10 @@ final class Suspects {
         return awaitsMajority;
     }
 
-    /** Without this wait, each restart could crash on a new job in another shard, and no job would crash twice. */
+    /**
+     * Returns whether this shard's jobs should wait for another shard's suspected job. Otherwise each restart could
+     * crash on a new job in another shard, and no job would be identified by crashing twice.
+     */
     boolean yieldsTo(Neighbours neighbours, long nowMillis) {
         return Math.abs(nowMillis - beginMillis) < HEAD_START_MILLIS && neighbours.hasStaleMark(nowMillis);
     }
@@ -70,7 +74,7 @@ final class Suspects {
     private boolean isInherited(Job job) {
         return switch (job.lane()) {
             case INBOX -> job.id() <= inherited.receivedIndex();
-            // A line may contain messages that the previous leader had in its inbox.
+            // Blocked messages may include some that the previous leader had in its inbox.
             case LINES -> inherited.receivedIndex() > 0;
             case TIMERS, RETRIES, PAUSED ->
                 job.id() <= inherited.progress().lastId() && job.dueMillis() <= beginMillis + CLOCK_MARGIN_MILLIS;

@@ -1,4 +1,6 @@
-/** Makes batches, and answers queries and operators. */
+/**
+ * The leader's side of a shard: builds batches from calls, timers and messages, and serves queries and admin requests.
+ */
 @NullMarked
 package dev.coracle.entities.internal.leader;
 

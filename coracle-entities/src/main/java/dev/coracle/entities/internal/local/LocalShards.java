@@ -26,7 +26,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One shard for each type, on the calling thread. It does the framework's part: turns, the log's indexes, events and messages. */
+/**
+ * Runs one shard per entity type on the calling thread, for unit tests. It stands in for the framework: it drives the
+ * batches, assigns log indexes, collects events and delivers messages.
+ */
 public final class LocalShards {
     private static final int MAX_ROUNDS = 100_000;
 

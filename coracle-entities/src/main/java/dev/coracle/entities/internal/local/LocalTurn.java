@@ -8,9 +8,9 @@ import java.util.Optional;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/** The turn of a leader that is never replaced, full or held. */
+/** A turn (one opportunity to build a batch) for a test shard, whose leader is never replaced, full or held back. */
 public class LocalTurn implements DecidingStateMachine.Turn<Input, Answer> {
-    /** A call that keeps its answer. */
+    /** A call that stores its response for the test to read. */
     public static final class LocalCall implements DecidingStateMachine.Call<Input, Answer> {
         private final Input request;
         private final DecidingStateMachine.Mode mode;
@@ -41,7 +41,7 @@ public class LocalTurn implements DecidingStateMachine.Turn<Input, Answer> {
             answer = null;
         }
 
-        /** Empty if it has not run, or had no room. */
+        /** Returns the response, or empty if the call has not run or was refused because the shard was full. */
         public Optional<Answer> outcome() {
             return Optional.ofNullable(answer);
         }

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Rows on the heap, for tests and simulations. */
+/** A {@link RowStore} backed by an in-memory map, for tests and simulations. */
 public final class MapRows implements RowStore {
     private final NavigableMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
 
@@ -33,7 +33,7 @@ public final class MapRows implements RowStore {
         writes.forEach(write -> rows.compute(write.key(), (key, before) -> write.value()));
     }
 
-    /** A copy of all rows. */
+    /** Returns a copy of all rows. */
     public List<Batch.Write> all() {
         return rows.entrySet().stream()
                 .map(row -> new Batch.Write(row.getKey(), row.getValue()))

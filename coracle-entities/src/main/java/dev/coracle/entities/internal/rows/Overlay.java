@@ -9,9 +9,12 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Rows with changes that their source does not have. A command has one over its batch's, which has one over the applied rows. */
+/**
+ * Uncommitted row changes on top of another row source. Each command has an overlay on top of its batch's overlay,
+ * which is on top of the applied rows.
+ */
 public final class Overlay implements RowSource {
-    /** More than the lengths take in an entry. */
+    /** An upper bound on the size of a write's length fields in a log entry. */
     private static final int WRITE_OVERHEAD_BYTES = 8;
 
     private final RowSource source;
@@ -22,7 +25,7 @@ public final class Overlay implements RowSource {
         this.source = source;
     }
 
-    /** The rows without the changes. */
+    /** Returns the underlying rows, without this overlay's changes. */
     public RowSource source() {
         return source;
     }
@@ -56,7 +59,7 @@ public final class Overlay implements RowSource {
         return (long) WRITE_OVERHEAD_BYTES + write.key().length + (value == null ? 0 : value.length);
     }
 
-    /** The last change of each row, in the order of the keys. */
+    /** Returns the last change of each row, in key order. */
     public Collection<Batch.Write> writes() {
         return writes.values();
     }
@@ -95,7 +98,10 @@ public final class Overlay implements RowSource {
             return goesOn;
         }
 
-        /** Returns whether the key itself was among them. Null stands for the end. */
+        /**
+         * Visits the overlay's changes up to and including {@code key}, or all remaining ones for null. Returns whether
+         * that key itself was changed.
+         */
         boolean visitOwnUpTo(byte @Nullable [] key) {
             boolean replaced = false;
             while (goesOn

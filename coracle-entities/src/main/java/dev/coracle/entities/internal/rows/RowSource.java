@@ -9,7 +9,10 @@ import java.util.function.BiPredicate;
 import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Rows in the order of their unsigned keys. Nobody changes the arrays. A failure of the storage is an {@code UncheckedIOException}. */
+/**
+ * Read access to rows, sorted by the unsigned bytes of their keys. The arrays must not be modified. Storage failures
+ * are thrown as {@code UncheckedIOException}.
+ */
 public interface RowSource {
     byte @Nullable [] get(byte[] key);
 
@@ -21,7 +24,9 @@ public interface RowSource {
         return value == null ? null : codec.decode(value);
     }
 
-    /** Reads rows until they reach a number or a size. Only what {@code mapper} makes of each is kept. */
+    /**
+     * Reads the rows of a range up to a count or size limit. Each value is replaced by the result of {@code mapper}.
+     */
     default Listing list(
             byte[] from, byte[] end, boolean descending, int limit, long fullBytes, BinaryOperator<byte[]> mapper) {
         class Collector implements BiPredicate<byte[], byte[]> {

@@ -3,8 +3,8 @@ package dev.coracle.entities.internal.rows;
 import dev.coracle.entities.internal.format.Batch;
 import java.util.List;
 
-/** The applied rows. */
+/** The storage of a shard's applied rows. */
 public interface RowStore extends RowSource {
-    /** Makes all changes of one entry. */
+    /** Applies all row changes of one log entry. */
     void write(List<Batch.Write> writes);
 }

@@ -1,4 +1,4 @@
-/** A shard's ordered map of bytes, and changes that are not applied yet. */
+/** A shard's sorted key-value storage, and overlays for changes that are not applied yet. */
 @NullMarked
 package dev.coracle.entities.internal.rows;
 

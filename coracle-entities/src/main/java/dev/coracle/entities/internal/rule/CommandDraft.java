@@ -9,9 +9,13 @@ import dev.coracle.entities.internal.work.Outgoing;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What one command has done. Invariant: its batch has none of it before {@link #commit}. */
+/**
+ * Buffers the row changes, timers and effects of one command. None of them reaches the batch before {@link #commit}.
+ */
 public final class CommandDraft {
-    /** A timer or a sweep has its key in up to three rows, beside this much. */
+    /**
+     * The estimated overhead of a timer or a cleanup task, in addition to its key, which appears in up to three rows.
+     */
     private static final int STEP_OVERHEAD_BYTES = 160;
 
     final RuleScope scope;
@@ -62,7 +66,7 @@ public final class CommandDraft {
         charge(3L * row.length + valueBytes + STEP_OVERHEAD_BYTES);
     }
 
-    /** Counts further bytes, and fails the command if it has too many. */
+    /** Adds to the command's size, and fails the command if it exceeds the limit. */
     void charge(long bytes) {
         otherBytes += bytes;
         long all = rows.bytes() + outgoing.bytes() + otherBytes;

@@ -12,7 +12,7 @@ import dev.coracle.entities.internal.schema.TableSchema;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The implementation of {@link EntityView}. It reads and decodes the state only when that is asked for. */
+/** Implements {@link EntityView}. It reads and decodes the entity's state lazily. */
 class EntityReader<S> implements EntityView<S> {
     final Schema<S> schema;
     final RuleScope scope;

@@ -19,9 +19,9 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The implementation of {@link Entity}. */
+/** Implements {@link Entity} for one command, and records the command's changes in a {@link CommandDraft}. */
 final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
-    /** Later times would overflow, and never come either. */
+    /** The latest due time of a timer. Later times are capped, to avoid overflow. */
     private static final Instant LATEST = Instant.ofEpochMilli(Long.MAX_VALUE / 2);
 
     private final String ownShards;
@@ -78,14 +78,14 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     @Override
     public <T> void emit(Topic<T> topic, T event) {
         scope.requireInside();
-        // The application's codec may return an array that it uses again.
+        // Copy the bytes, because the application's codec may reuse its array.
         byte[] bytes = topic.codec().encode(event).clone();
         draft.add(new Batch.Emit(topic.name(), Values.requireReadable("event", topic.codec(), bytes)));
     }
 
     @Override
     public void schedule(String name, Instant time, Command<S, ?> command) {
-        // A time in the past would move the index's cursor back over all entries that are done.
+        // Raise a past time to now. Otherwise the index's cursor would move back over all finished entries.
         Instant due = time.isBefore(now()) ? now() : time.isAfter(LATEST) ? LATEST : time;
         draft.schedule(
                 timerRow(name),

@@ -20,17 +20,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs one shard's commands and queries. Whatever they throw becomes a {@link Problem}; only a failure of the storage passes. Applier thread only. */
+/**
+ * Runs the application's commands and queries for one shard. Anything that they throw becomes a {@link Problem}, except
+ * storage failures, which propagate. Used only on the applier thread.
+ */
 public final class RuleRunner<S> {
-    /** The most bytes of a result, and of a range of rows. */
+    /** The maximum size of a result, and of the rows returned by one range read. */
     static final int MAX_READ_BYTES = 4 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
 
     /**
-     * A command to run.
+     * A command to run, with its context.
      *
-     * @param shape the caller's checksum of the result's shape; null for a timer or a message, whose result is dropped
+     * @param shape the checksum of the caller's schema for the result; null for a timer or a message, whose result is
+     *     discarded
      */
     public record Order(
             String key,
@@ -51,7 +55,10 @@ public final class RuleRunner<S> {
         ownShards = group.replaceFirst("/.*", "");
     }
 
-    /** The draft may be committed unless the answer has a problem. */
+    /**
+     * Runs a command, and records its changes in the draft. The caller may commit the draft only if the response has no
+     * problem.
+     */
     @SuppressWarnings("unchecked") // The schema has checked the state of each request.
     public Answer run(Order order, CommandDraft draft) {
         return guarded(draft.scope, order.key, () -> {
@@ -76,7 +83,10 @@ public final class RuleRunner<S> {
         });
     }
 
-    /** The answer with a result that was kept. A repetition gets it even from a leader that does not know the command. */
+    /**
+     * Returns the response to a retried command from its stored result. This works even if the leader cannot decode the
+     * command.
+     */
     public Answer repeat(Input.Call call, byte[] result) {
         try {
             return schema.requests()
@@ -87,7 +97,7 @@ public final class RuleRunner<S> {
         }
     }
 
-    /** What goes back for a message that this shard does not take; empty without a refund. */
+    /** Returns the refund to send back for a refused message, or empty if the message has no compensating command. */
     public Optional<Batch.Send> refundOf(Letter letter, Problem reason) {
         return letter.returned(schema.name(), reason)
                 .map(refund -> Batch.Send.of(
@@ -123,7 +133,7 @@ public final class RuleRunner<S> {
             return Answer.of(Problem.refused(refusal.code(), refusal.getMessage()));
         }
         if (thrown instanceof Entities.InvalidKeyException) {
-            // No refusal, since that would drop a timer or a message without a trace.
+            // Do not report this as a refusal, since that would silently drop a timer or a message.
             return Answer.of(Problem.of(Problem.Kind.INVALID_KEY, String.valueOf(thrown.getMessage())));
         }
         if (thrown != null) {
@@ -133,7 +143,10 @@ public final class RuleRunner<S> {
         return answer;
     }
 
-    /** Logs ever fewer of them, since any caller may be able to cause them. */
+    /**
+     * Logs an exception from a command or query, at exponentially growing intervals, since any caller may be able to
+     * cause them.
+     */
     private void log(String key, Throwable thrown) {
         if (Long.bitCount(++failures) == 1 || LOG.isDebugEnabled()) {
             String text = "a rule of \"" + group + "\" threw for " + Texts.quoted(key) + ", and has changed nothing ("

@@ -9,8 +9,8 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of one run of a rule. It remembers what has gone wrong in them, so that a rule cannot catch the exception and go on as if the row
- * were missing.
+ * The context of one execution of a command or query, through which it reads rows. It remembers failed reads, so that
+ * the application cannot catch the exception and continue as if the row were missing.
  */
 public final class RuleScope implements RowSource {
     private static final ThreadLocal<@Nullable RuleScope> CURRENT = new ThreadLocal<>();
@@ -23,7 +23,10 @@ public final class RuleScope implements RowSource {
         this.rows = rows;
     }
 
-    /** A request would take effect even if the run is discarded, and waiting for it would block the shard. */
+    /**
+     * Throws if called inside a command or query. A request would take effect even if the command is rolled back, and
+     * waiting for it would block the shard.
+     */
     public static void refuseRequestInside() {
         if (CURRENT.get() != null) {
             throw new IllegalStateException(
@@ -35,11 +38,11 @@ public final class RuleScope implements RowSource {
         CURRENT.set(this);
     }
 
-    /** Returns the first problem, if any, and throws a failure of the storage. */
+    /** Ends the execution, and returns its first problem or null. Rethrows any storage failure. */
     @Nullable
     Problem leave() {
         CURRENT.set(null);
-        // One rule must not change how the next behaves.
+        // Clear the interrupt flag, so that one command cannot affect the next.
         Thread.interrupted();
         if (storageFailure != null) {
             throw storageFailure;
@@ -53,7 +56,7 @@ public final class RuleScope implements RowSource {
         }
     }
 
-    /** Fails the run, and returns the exception that should end it. */
+    /** Marks the execution as failed, and returns an exception to throw in order to end it. */
     RuntimeException fail(Problem.Kind kind, String text) {
         if (problem == null) {
             problem = Problem.of(kind, text);

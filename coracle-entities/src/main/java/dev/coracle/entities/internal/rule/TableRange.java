@@ -14,17 +14,17 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** The implementation of {@link Table.View}. */
+/** Implements {@link Table.View} as a key range of one entity's table. */
 class TableRange<K, V> implements Table.View<K, V> {
     /**
-     * One incarnation's table.
+     * Locates a table of one incarnation of an entity.
      *
-     * @param check throws if it must no longer be used
+     * @param check throws if the table may no longer be used
      */
     record Place<K, V>(
             TableSchema<K, V> table, byte[] prefix, String entity, RowSource rows, RuleScope scope, Runnable check) {}
 
-    /** A whole table that takes changes. */
+    /** A whole table that can also be modified. */
     static final class Writable<K, V> extends TableRange<K, V> implements Table.Rows<K, V> {
         private final Consumer<Batch.Write> writes;
 

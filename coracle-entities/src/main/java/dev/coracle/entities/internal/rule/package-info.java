@@ -1,4 +1,4 @@
-/** Runs one of the application's commands or queries. */
+/** Runs the application's commands and queries, and implements the entity and table views that they use. */
 @NullMarked
 package dev.coracle.entities.internal.rule;
 

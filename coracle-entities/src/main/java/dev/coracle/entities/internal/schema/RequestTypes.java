@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The commands and queries of a type, each with the codec of its result. */
+/** The command and query classes of an entity type, each with the codec of its result. */
 public final class RequestTypes {
     private final Class<?> root;
     private final Values<Object> requests;
@@ -45,7 +45,10 @@ public final class RequestTypes {
         results.put(request, new Values<>("result of " + request.getSimpleName(), arguments.get(1)));
     }
 
-    /** The type arguments with which a type, which has the given ones, implements an interface; empty if it does not. */
+    /**
+     * Returns the type arguments with which {@code type} implements the interface {@code wanted}, or an empty list if
+     * it does not. The type's own arguments are {@code given}.
+     */
     private static List<Type> argumentsOf(Class<?> wanted, Class<?> type, List<Type> given) {
         if (type.equals(wanted)) {
             return given;
@@ -68,8 +71,9 @@ public final class RequestTypes {
     }
 
     /**
-     * The simple name of an encoded request's class; empty if it has over 126 bytes, or is damaged. Decoding would run the application's
-     * constructors. The encoding begins with the name's length plus one.
+     * Returns the simple class name of an encoded request, or the empty string if the name exceeds 126 bytes or is
+     * corrupt. It reads only the prefix (the name's length plus one, then the name), since decoding would run the
+     * application's constructors.
      */
     public static String classOf(byte[] request) {
         return request.length > 0 && request[0] > 0 && request[0] <= request.length
@@ -90,13 +94,16 @@ public final class RequestTypes {
         return requests;
     }
 
-    /** Refuses a request that is not listed. */
+    /** Encodes a command or query. Throws if its class does not belong to this entity type. */
     public byte[] encode(Object request) {
         requireListed(request);
         return requests.encode(request);
     }
 
-    /** The same for a timer or a message. */
+    /**
+     * Encodes the command of a timer or a message, and checks that it can be decoded again. Throws if its class does
+     * not belong to this entity type.
+     */
     public byte[] encodeReadable(Object request) {
         requireListed(request);
         return requests.encodeReadable(request);

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** The implementation of {@link EntityType}. */
+/** Implements {@link EntityType}, and holds the codecs of the type's state, requests and tables. */
 public record Schema<S>(
         String name,
         Class<S> stateClass,
@@ -60,7 +60,10 @@ public record Schema<S>(
         return new Schema<>(name, stateClass, states, requests, listedTables, replicaCount, time);
     }
 
-    /** Refuses a table whose shape no start has checked. */
+    /**
+     * Returns a table's schema. Throws if the table is not listed by this type, since its schema was then not checked
+     * at startup.
+     */
     public <K, V> TableSchema<K, V> listed(Table<K, V> table) {
         if (table instanceof TableSchema<K, V> known && listedTables.contains(known)) {
             return known;
@@ -69,7 +72,7 @@ public record Schema<S>(
                 + "\"; add it with EntityType.tables");
     }
 
-    /** All codecs whose bytes outlive a deployment. */
+    /** Returns all codecs whose data outlives a deployment, so that their schemas must stay compatible. */
     public List<Values<?>> shapes() {
         List<Values<?>> all = new ArrayList<>(requests.shapes().toList());
         all.add(states);

@@ -6,7 +6,7 @@ import dev.coracle.entities.internal.format.Texts;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The implementation of {@link Table}. */
+/** Implements {@link Table}, and encodes its keys and values. */
 public final class TableSchema<K, V> implements Table<K, V> {
     private final String name;
     private final Class<K> keyClass;

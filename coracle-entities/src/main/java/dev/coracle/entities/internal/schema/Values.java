@@ -8,8 +8,11 @@ import java.lang.reflect.Type;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The codec of a state, a row or a result. Callers send the checksum of its shape, and get the leader's shape only if that differs. */
-@SuppressWarnings({"unchecked", "NullAway"}) // The codec was made for T, and gives null only for a null.
+/**
+ * The codec of an entity state, a table row, a request or a result. Callers send the checksum of their schema, and
+ * receive the leader's schema only if that differs.
+ */
+@SuppressWarnings({"unchecked", "NullAway"}) // The codec was made for T, and decodes null only from null.
 public final class Values<T extends @Nullable Object> {
     public static final Values<EntityReport> REPORTS = new Values<>("report", EntityReport.class);
     public static final Values<ParkedWork> PARKED = new Values<>("parked work", ParkedWork.class);
@@ -30,7 +33,7 @@ public final class Values<T extends @Nullable Object> {
         checksum = Arrays.hashCode(shape);
     }
 
-    /** Names it in errors, and in the stored shapes. */
+    /** Returns the name of this codec in error messages and in the stored schemas. */
     public String role() {
         return role;
     }
@@ -47,12 +50,15 @@ public final class Values<T extends @Nullable Object> {
         return codec.encode(value);
     }
 
-    /** Encodes a value that will be stored. */
+    /** Encodes a value that will be stored, and checks that it can be decoded again. */
     public byte[] encodeReadable(@Nullable Object value) {
         return requireReadable(role, codec, encode(value));
     }
 
-    /** A record's constructor may reject a list that was changed after it had checked it. Stored, that value would fail all its readers. */
+    /**
+     * Checks that encoded bytes can be decoded, and returns them. For example, a record's constructor may reject a list
+     * that was modified after construction, and storing that value would fail every later read.
+     */
     public static byte[] requireReadable(String role, Codec<?> codec, byte[] bytes) {
         try {
             codec.decode(bytes);
@@ -66,7 +72,7 @@ public final class Values<T extends @Nullable Object> {
         }
     }
 
-    /** Refuses unknown components, so that no rule writes a row back without them. */
+    /** Decodes a value. Rejects unknown fields, so that no command writes a row back without them. */
     public T decode(byte[] bytes) {
         return (T) codec.decode(bytes);
     }
@@ -75,7 +81,7 @@ public final class Values<T extends @Nullable Object> {
         return new Answer(value, null, callersChecksum == checksum ? null : shape);
     }
 
-    /** Decodes a value of an answer for its caller, without the components that this version lacks. */
+    /** Decodes a value from a response on the caller's side, ignoring fields that this version does not know. */
     public T read(byte[] value, Answer answer) {
         try {
             return (T) codec.decodeResult(value);

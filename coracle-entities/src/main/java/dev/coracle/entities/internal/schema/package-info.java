@@ -1,4 +1,4 @@
-/** The application's types and their codecs. */
+/** The definitions of the application's entity types and tables, and their codecs. */
 @NullMarked
 package dev.coracle.entities.internal.schema;
 

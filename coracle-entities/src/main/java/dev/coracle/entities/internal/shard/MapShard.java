@@ -13,7 +13,7 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** A shard on the heap, for tests and simulations. */
+/** An entity shard that keeps its rows in memory, for tests and simulations. */
 public final class MapShard implements ShardMachine {
     private static final Codec<List<Batch.Write>> SNAPSHOTS = Codec.list(Codec.records(Batch.Write.class));
 
@@ -28,7 +28,7 @@ public final class MapShard implements ShardMachine {
         state = new ShardState(Schema.of(type), group, rows, neighbours);
     }
 
-    /** The wrapper sees each access to the rows, and may let it fail. */
+    /** Creates a shard whose row store is wrapped, so that a test can observe each access or make it fail. */
     public MapShard(EntityType<?> type, String group, UnaryOperator<RowStore> wrapper) {
         state = new ShardState(Schema.of(type), group, wrapper.apply(rows), new Neighbours());
     }

@@ -32,10 +32,16 @@ final class RangeScanner {
     /** Slow scans must have skipped this many tombstones together to justify a flush. */
     private static final int MIN_PER_FLUSH = 10_000;
 
-    /** Half of the files in level 0 at which RocksDB slows writes down. */
+    /**
+     * The number of level-0 files at which no flush is started. It is half the number at which RocksDB slows down
+     * writes.
+     */
     private static final int MAX_LEVEL_0_FILES = 10;
 
-    /** More than a full write buffer needs. A failed flush would make the database read-only. */
+    /**
+     * The free disk space that a flush requires, which is more than a full write buffer. A failed flush would make the
+     * database read-only.
+     */
     private static final long MIN_FREE_BYTES = 64 << 20;
 
     /** The keys with {@code from <= key < end}. */
@@ -46,7 +52,7 @@ final class RangeScanner {
     /** Visits the rows, and returns empty ranges that the caller must delete before any other write. */
     List<Range> scan(RocksDB db, byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor)
             throws RocksDBException {
-        // The level and the counters belong to the calling thread.
+        // Enable the counters on each call, because they are per thread.
         db.setPerfLevel(PerfLevel.ENABLE_COUNT);
         List<Range> empty = new ArrayList<>();
         long skipped = 0;
@@ -102,7 +108,7 @@ final class RangeScanner {
                 || new File(db.getName()).getUsableSpace() < MIN_FREE_BYTES) {
             return false;
         }
-        // Unless it may stall writes, the call waits for compactions.
+        // Allow write stalls, because the call would otherwise wait for compactions.
         try (FlushOptions immediately =
                 new FlushOptions().setAllowWriteStall(true).setWaitForFlush(false)) {
             db.flush(immediately);

@@ -33,9 +33,9 @@ final class RocksShard extends RocksDbStateMachine<Input, Answer> implements Sha
 
     @Override
     protected void configure(Options options) {
-        // Most lookups of request keys and timers find nothing. A filter saves them the search of the write buffer.
+        // Add a Bloom filter to the write buffer, since most lookups of idempotency keys and timers find nothing.
         options.setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.005);
-        // Compacts long runs of tombstones that no scan has met, as on a follower, whose first scan as leader would be
+        // Compact long runs of tombstones even without scans. Otherwise a follower's first scan as leader would be
         // slow.
         try (var compactor = TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(50_000, 25_000, 0)) {
             options.setTablePropertiesCollectorFactory(List.of(compactor));
@@ -65,7 +65,10 @@ final class RocksShard extends RocksDbStateMachine<Input, Answer> implements Sha
             return RocksShard.this.get(key);
         }
 
-        /** The lock keeps the database open, and keeps writes out of the ranges that the scan has found empty. */
+        /**
+         * Scans a range. The lock keeps the database open, and keeps writes out of the ranges that the scan has found
+         * empty.
+         */
         @Override
         public void scan(byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor) {
             synchronized (RocksShard.this) {

@@ -15,7 +15,7 @@ import dev.coracle.entities.internal.format.Progress;
 import java.util.List;
 import java.util.Optional;
 
-/** A shard as the framework sees it, wherever its rows are. */
+/** The state machine of an entity shard, independent of where its rows are stored. */
 public interface ShardMachine extends DecidingStateMachine<Input, Answer>, QueryableStateMachine<Input, Answer> {
     ShardState state();
 
@@ -25,7 +25,9 @@ public interface ShardMachine extends DecidingStateMachine<Input, Answer>, Query
         return Answer.EMPTY;
     }
 
-    /** A message that has not reached its shard becomes its refund in the sender's inbox. */
+    /**
+     * Converts an undeliverable message into its refund (the compensating command), which goes to the sender's inbox.
+     */
     @Override
     default Optional<Input> onReturned(Returned message) {
         String shards = message.recipient();

@@ -26,9 +26,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 
-/** One replica of a shard. Applying an entry runs none of the application's code, and writes once. */
+/**
+ * The replicated state of one shard replica. Applying a log entry runs no application code, and makes a single write to
+ * the row store.
+ */
 public final class ShardState {
-    /** The effects of a batch are encoded already. */
+    /** A pass-through codec, since the events and messages in a batch are already encoded. */
     private static final Codec<byte[]> ENCODED = Codec.of(bytes -> bytes, byte[]::clone);
 
     final Batcher batcher;
@@ -36,7 +39,7 @@ public final class ShardState {
     private final RowStore rows;
     private final Consumer<Progress> tellNeighbours;
 
-    /** Invariant: equal to its row. */
+    /** A cached copy of the shard's metadata row. */
     private volatile Head head = Head.NONE;
 
     ShardState(Schema<?> schema, String group, RowStore rows, Neighbours neighbours) {
@@ -51,7 +54,7 @@ public final class ShardState {
         return head;
     }
 
-    /** Called when the rows have been replaced. */
+    /** Reloads the metadata after the rows have been opened or replaced. */
     void load() {
         head = Objects.requireNonNullElse(rows.get(RowKeys.head(), Head.CODEC), Head.NONE);
         tellNeighbours.accept(head.progress());

@@ -13,9 +13,11 @@ import dev.coracle.entities.internal.schema.Values;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
-/** Entity types as the types of groups. */
+/** Creates the {@link GroupType} that runs the shards of an entity type. */
 public final class ShardTypes {
-    /** Shared by all types, because a crash ends the whole JVM. */
+    /**
+     * The group that is retrying a job suspected of a crash. All types share it, because a crash ends the whole JVM.
+     */
     private static final AtomicReference<String> RETRYING_GROUP = new AtomicReference<>("");
 
     private ShardTypes() {}
@@ -25,7 +27,7 @@ public final class ShardTypes {
         return of(type, group -> new RocksShard(Schema.of(type), group, neighbours));
     }
 
-    /** With any machines, such as {@link MapShard}s in a simulation. */
+    /** Returns a group type that uses the given state machines, such as {@link MapShard}s in a simulation. */
     public static GroupType<Input, Answer, ShardMachine> of(
             EntityType<?> type, Function<String, ShardMachine> machines) {
         Schema<?> schema = Schema.of(type);
@@ -37,7 +39,7 @@ public final class ShardTypes {
         return groups;
     }
 
-    /** Needs neither the application's classes nor RocksDB. */
+    /** Returns a group type for clients only. It needs neither the application's classes nor RocksDB. */
     public static GroupType<Input, Answer, ShardMachine> ofClient(String name) {
         return named(name, group -> {
             throw new IllegalStateException("a client runs no shard");
@@ -50,7 +52,10 @@ public final class ShardTypes {
                 .commandCheck(ShardTypes::checkMessage);
     }
 
-    /** The framework refuses proposals, but another group could send anything as a message. */
+    /**
+     * Refuses anything but an entity's message. The framework already refuses proposals, but another group could send
+     * any input as a message.
+     */
     private static void checkMessage(Input input) {
         if (!(input instanceof Letter)) {
             throw new CommandRefusedException(

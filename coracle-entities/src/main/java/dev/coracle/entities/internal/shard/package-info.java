@@ -1,4 +1,4 @@
-/** The state machine, in RocksDB or in a map. */
+/** The state machine of a shard, with its rows in RocksDB or in memory. */
 @NullMarked
 package dev.coracle.entities.internal.shard;
 

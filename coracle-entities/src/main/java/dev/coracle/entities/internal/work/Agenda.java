@@ -17,10 +17,13 @@ import org.jspecify.annotations.Nullable;
 public final class Agenda {
     private static final int PAGE = 64;
 
-    /** A search looks ahead by a second, and 16 times as far after each miss. After so many misses it has no end. */
+    /**
+     * The number of empty searches after which the look-ahead is unlimited. It starts at one second, and grows 16-fold
+     * after each.
+     */
     private static final int MAX_MISSES = 4;
 
-    /** An entry, and the key of the row that it names. */
+    /** An index entry: its own key, and the key of the row that it refers to. */
     record Due(byte[] key, byte[] row) {
         long timeMillis() {
             return RowKeys.numberAt(key, 1);
@@ -35,7 +38,10 @@ public final class Agenda {
     private final Overlay rows;
     private final long nowMillis;
 
-    /** Invariant: it has all applied entries before {@link #unread} that the batch has not removed. */
+    /**
+     * The entries read so far. Invariant: it has all applied entries before {@link #unread} that the batch has not
+     * removed.
+     */
     private final Deque<Due> page = new ArrayDeque<>();
 
     private Progress.Cursor unread;

@@ -28,7 +28,7 @@ public final class BatchDraft {
     public final Agenda retryIndex;
     public final Agenda lineIndex;
 
-    /** The end of the index of retries, which holds the paused work. All its entries count as due. */
+    /** The last part of the retry index, which holds the paused work. All its entries count as due. */
     public final Agenda pausedIndex;
 
     private final Head head;
@@ -69,7 +69,7 @@ public final class BatchDraft {
         return ++lastId;
     }
 
-    /** Returns the number of messages in the inbox and in one entity's line, plus the number of parked jobs. */
+    /** Returns the number of messages in the inbox, plus one entity's blocked messages, plus the parked jobs. */
     public long waitingJobs(String entity) {
         return head.received() - inbox.taken + lines.length(entity) + parking.count;
     }

@@ -7,7 +7,7 @@ import dev.coracle.entities.internal.rows.Overlay;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
-/** Removes expired request keys, and the tables and timers of deleted entities. */
+/** Removes expired idempotency keys, and the tables and timers of deleted entities. */
 public final class Chores {
     private static final int ROWS_PER_SWEEP = 256;
 
@@ -27,18 +27,21 @@ public final class Chores {
         this.keys = keys;
     }
 
-    /** A request key counts until it is removed, so its row is never replaced. The keys of a second are removed together. */
+    /**
+     * Schedules the removal of an idempotency key's row, rounded up to a whole second so that removals are batched. A
+     * key stays valid until it is removed, so its row is never replaced.
+     */
     public void expireAfter(Duration time, byte[] row) {
         index.add(((nowMillis + time.toMillis()) / 1000 + 1) * 1000, ids.getAsLong(), row);
         keys++;
     }
 
-    /** Has an incarnation's rows removed, from a key on. */
+    /** Schedules the removal of a deleted entity's rows, starting at the given key. */
     public void sweepLater(byte[] from) {
         index.add(nowMillis, ids.getAsLong(), from);
     }
 
-    /** Does one that is due, and returns whether there was one. */
+    /** Runs one cleanup task that is due, and returns whether there was one. */
     public boolean step() {
         Agenda.Due due = index.firstDue();
         if (due == null) {

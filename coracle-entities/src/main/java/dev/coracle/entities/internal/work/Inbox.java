@@ -10,7 +10,7 @@ import java.util.Arrays;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/** The received messages in the order of the log, during one batch. Only the first is ever removed. */
+/** A shard's received messages in log order, as one batch sees them. Messages are removed only from the front. */
 public final class Inbox {
     private static final int PAGE = 64;
 

@@ -10,11 +10,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The per-entity queues of messages that wait behind a parked message. A line is limited only by disk space.
- * Invariant: an entity has a line exactly while a message to it is parked or waiting.
+ * The per-entity queues ("lines") of messages that are blocked behind a parked message. A queue is limited only by disk
+ * space. Invariant: an entity has a queue exactly while a message to it is parked or blocked.
  */
 public final class Lines {
-    /** A line that is no longer blocked is due regardless of the clock. */
+    /** The due time of an unblocked queue, which makes it due regardless of the clock. */
     private static final long ALWAYS = Long.MIN_VALUE;
 
     private static final Stored.Line EMPTY = new Stored.Line(0, 0, 0);
@@ -53,7 +53,7 @@ public final class Lines {
         set(letter.to(), new Stored.Line(line.first(), line.end() + 1, line.readyId()));
     }
 
-    /** Returns the row of the first message in a line that is no longer blocked. */
+    /** Returns the row key of the first message in a queue that is no longer blocked, or null if there is none. */
     public byte @Nullable [] firstReady() {
         byte[] line = ready.firstDueRow();
         if (line == null) {

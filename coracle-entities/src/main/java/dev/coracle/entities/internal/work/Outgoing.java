@@ -6,7 +6,7 @@ import dev.coracle.entities.internal.format.Letter;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The events and messages of a command or of a batch. */
+/** The outgoing events and messages of a command or a batch. */
 public final class Outgoing {
     final List<Batch.Emit> events = new ArrayList<>();
     final List<Batch.Send> messages = new ArrayList<>();

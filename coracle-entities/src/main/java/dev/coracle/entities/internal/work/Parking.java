@@ -6,7 +6,10 @@ import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.rows.Overlay;
 import org.jspecify.annotations.Nullable;
 
-/** The timers and messages that have failed or are paused. Invariant: each has one entry in the index of retries. */
+/**
+ * Stores the parked timers and messages: those that have failed or are paused. Invariant: each has one entry in the
+ * retry index.
+ */
 public final class Parking {
     private final Overlay rows;
     private final Agenda retries;
@@ -42,7 +45,7 @@ public final class Parking {
         put(id, new Stored.Parked(timeMillis, true, work.failures(), work.letter(), work.timerRow()));
     }
 
-    /** Does nothing if there is no such work. */
+    /** Removes a parked timer or message. Does nothing if it does not exist. */
     public void remove(WorkId id) {
         Stored.Parked work = get(id);
         if (work != null) {

@@ -5,7 +5,7 @@ import dev.coracle.entities.internal.format.Stored;
 import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.rows.Overlay;
 
-/** The timers. Invariant: each is either in the index of timers, or parked under its id. */
+/** Stores the entities' timers. Invariant: each timer is either in the timer index, or parked under its ID. */
 public final class TimerRows {
     private final Overlay rows;
     private final Agenda index;
@@ -26,7 +26,7 @@ public final class TimerRows {
         index.add(timer.timeMillis(), timer.id(), row);
     }
 
-    /** Does nothing if there is no such timer. */
+    /** Removes a timer. Does nothing if it does not exist. */
     public void remove(byte[] row) {
         Stored.Timer timer = rows.get(row, Stored.TIMER);
         if (timer != null) {
@@ -37,7 +37,7 @@ public final class TimerRows {
         }
     }
 
-    /** False once the entity has been deleted, even if it was created again. */
+    /** Returns whether a timer's entity still exists. False once it has been deleted, even if it was created again. */
     public boolean hasOwner(byte[] row) {
         Stored.State state = rows.get(RowKeys.state(RowKeys.entityOf(row)), Stored.STATE);
         return state != null && state.incarnation() == RowKeys.numberOf(row);

@@ -1,4 +1,7 @@
-/** What waits in the rows: timers, messages, parked work, request keys and the remains of deleted entities. */
+/**
+ * The pending work that a shard stores in its rows: timers, messages, parked work, idempotency keys and the rows of
+ * deleted entities.
+ */
 @NullMarked
 package dev.coracle.entities.internal.work;
 
