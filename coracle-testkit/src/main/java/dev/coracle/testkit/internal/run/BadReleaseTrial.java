@@ -36,15 +36,19 @@ final class BadReleaseTrial {
         Processes processes = cluster.processes();
         steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
         List<Integer> voters = steps.operator().voters();
-        if (voters.size() < 3 || !voters.stream().allMatch(steps.operator()::hasIntactDisk)) {
+        int host = voters.get(random.nextInt(voters.size()));
+        if (voters.size() < 3 || !steps.operator().hasIntactDisk(host)) {
             return;
         }
-        int host = voters.get(random.nextInt(voters.size()));
-        List<HostedGroup<?, ?>> groups = cluster.hostedGroups();
-        brokenGroup = groups.get(random.nextInt(groups.size())).name();
+        List<String> groups = cluster.hostedGroups().stream().map(HostedGroup::name).toList();
+        // A host creates the first state machine of each declaration itself, and would not start at all if that failed.
+        List<String> laterShards = groups.stream().filter(name -> name.matches(".*/[1-9].*")).toList();
+        boolean fails = !laterShards.isEmpty() && random.nextInt(3) > 0;
+        List<String> candidates = fails ? laterShards : groups;
+        brokenGroup = candidates.get(random.nextInt(candidates.size()));
         processes.note("host " + host + " gets a release that cannot start " + brokenGroup);
         processes.crash(host);
-        if (random.nextBoolean()) {
+        if (fails) {
             brokenHost = processes.host(host);
         } else {
             processes.host(host).stallGroup(brokenGroup);
