@@ -3,13 +3,16 @@ package dev.coracle.spring;
 import dev.coracle.RaftBuilder;
 
 /**
- * A bean that tells which commands of the state machine bean are still taken at {@code coracle.max-effect-bytes}, as
- * {@link RaftBuilder#addsNoEffects} describes.
+ * A bean that identifies the commands of the state machine bean that add no events, messages or timers. Such commands
+ * are still accepted when {@code coracle.max-effect-bytes} is reached. See {@link RaftBuilder#addsNoEffects}.
  *
- * @param <C> the commands
+ * @param <C> the command type
  */
 @FunctionalInterface
 public interface AddsNoEffects<C> {
-    /** Whether a command never emits, sends or schedules. Must be fast and thread-safe. */
+    /**
+     * Returns whether a command never emits an event, sends a message or schedules a timer. Must be fast and
+     * thread-safe.
+     */
     boolean test(C command);
 }

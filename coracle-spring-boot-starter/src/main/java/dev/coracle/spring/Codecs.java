@@ -12,8 +12,8 @@ import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 
 /**
- * Finds the codecs for the commands and the results of a state machine: beans of the application, or else those that the
- * framework has for the types.
+ * Finds the codecs for a state machine's commands and results: the application's {@code Codec} beans if there are any,
+ * and otherwise the built-in codecs for those types.
  */
 final class Codecs {
     private final ListableBeanFactory beans;
@@ -22,10 +22,10 @@ final class Codecs {
     private final String advice;
 
     /**
-     * Codecs for the two arguments of a generic type.
+     * Creates a lookup for the two type arguments, command and result, of a generic type.
      *
-     * @param owner what has that type, for errors
-     * @param advice what to do if an argument is unknown
+     * @param owner the name of the class or injection point with that type, for error messages
+     * @param advice the advice to give if a type argument cannot be resolved
      */
     Codecs(ListableBeanFactory beans, ResolvableType types, String owner, String advice) {
         this.beans = beans;
@@ -42,7 +42,10 @@ final class Codecs {
                 "name it in the return type of the @Bean method, or in a subclass");
     }
 
-    /** A generic class such as {@code ValueStateMachine} gets its type arguments from the bean's definition. */
+    /**
+     * Resolves the state machine's type arguments. For a generic class such as {@code ValueStateMachine}, they come
+     * from the bean definition.
+     */
     private static ResolvableType typeOf(ConfigurableListableBeanFactory beans, StateMachine<?, ?> machine) {
         ResolvableType ofClass = ResolvableType.forClass(StateMachine.class, ClassUtils.getUserClass(machine));
         boolean isOpen = ofClass.resolveGeneric(0) == null || ofClass.resolveGeneric(1) == null;
@@ -62,17 +65,20 @@ final class Codecs {
         return find(1, "results", true);
     }
 
-    /** For clients, which learn from the members whether results are wrapped. */
+    /**
+     * Returns the result codec without the wrapper for null. Clients use it, since they learn from the members whether
+     * results are wrapped.
+     */
     Codec<Object> plainResults() {
         return find(1, "results", false);
     }
 
-    /** The bean that tells which version can decode a command. */
+    /** Returns a provider of the {@link CommandVersions} bean for this command type. */
     ObjectProvider<CommandVersions<Object>> versions() {
         return beans.getBeanProvider(ResolvableType.forClassWithGenerics(CommandVersions.class, types.getGeneric(0)));
     }
 
-    /** That bean for a member's state machine; null if there is none. */
+    /** Returns the {@link CommandVersions} bean for a member's state machine, or null if there is none. */
     @Nullable
     CommandVersions<Object> versionsOfMember(RaftProperties properties) {
         CommandVersions<Object> versions = versions().getIfAvailable();
@@ -82,7 +88,9 @@ final class Codecs {
         return versions;
     }
 
-    /** What the bean {@link AddsNoEffects} says; false of all commands if there is none. */
+    /**
+     * Returns the predicate of the {@link AddsNoEffects} bean, or one that is always false if there is no such bean.
+     */
     Predicate<Object> addsNoEffects() {
         AddsNoEffects<Object> bean = beans.<AddsNoEffects<Object>>getBeanProvider(
                         ResolvableType.forClassWithGenerics(AddsNoEffects.class, types.getGeneric(0)))
@@ -94,7 +102,10 @@ final class Codecs {
         return bean::test;
     }
 
-    /** Whether a bean is one of the two codecs, or tells the commands' versions. */
+    /**
+     * Returns whether the named bean is the command codec, the result codec, or the {@link CommandVersions} for this
+     * command type.
+     */
     boolean takes(String bean) {
         return Stream.of(
                         ResolvableType.forClassWithGenerics(Codec.class, types.getGeneric(0)),
@@ -103,7 +114,10 @@ final class Codecs {
                 .anyMatch(type -> beans.isTypeMatch(bean, type));
     }
 
-    /** A bean for another type of commands would be ignored, which would show only in an upgrade or an outage. */
+    /**
+     * Fails if there is a bean of this kind for another command type. It would be ignored, which would be noticed only
+     * during an upgrade or an outage.
+     */
     private void refuseOthers(Class<?> kind) {
         String[] names = beans.getBeanNamesForType(kind);
         if (names.length > 0) {
@@ -113,10 +127,10 @@ final class Codecs {
     }
 
     /**
-     * The codec of a type.
+     * Returns the codec for the command type or the result type.
      *
-     * @param parameter the place of the type among the parameters of {@link StateMachine}
-     * @param nullable whether the framework's own codecs must take null, which is a usual result
+     * @param parameter the type's position among the type parameters of {@link StateMachine}
+     * @param nullable whether a built-in codec must accept null, which is a common result
      */
     @SuppressWarnings("unchecked") // The bean factory has compared the types.
     private Codec<Object> find(int parameter, String role, boolean nullable) {

@@ -3,8 +3,8 @@ package dev.coracle.spring;
 import dev.coracle.RaftBuilder;
 
 /**
- * A bean that tells which {@code coracle.application-version} a command needs. It applies to the member and to clients with
- * this type of commands, as {@link RaftBuilder#commandVersion} describes.
+ * A bean that returns the {@code coracle.application-version} that each command needs. It applies to the member, and to
+ * clients with the same command type. See {@link RaftBuilder#commandVersion}.
  *
  * <pre>{@code
  * @Bean
@@ -13,10 +13,13 @@ import dev.coracle.RaftBuilder;
  * }
  * }</pre>
  *
- * @param <C> the commands
+ * @param <C> the command type
  */
 @FunctionalInterface
 public interface CommandVersions<C> {
-    /** The first version that can apply a command, or 0 if all can. Must be fast and thread-safe. */
+    /**
+     * Returns the first application version that can apply a command, or 0 if every version can. Must be fast and
+     * thread-safe.
+     */
     int neededBy(C command);
 }

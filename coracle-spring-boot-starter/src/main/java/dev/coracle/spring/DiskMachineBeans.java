@@ -5,8 +5,8 @@ import org.springframework.beans.factory.support.MergedBeanDefinitionPostProcess
 import org.springframework.beans.factory.support.RootBeanDefinition;
 
 /**
- * Keeps Spring from calling {@link DiskStateMachine#close} as a bean's destroy method. The member closes the machine, and a
- * second call on a native engine may crash the JVM.
+ * Prevents Spring from calling {@link DiskStateMachine#close} as a bean's destroy method. The member closes the state
+ * machine itself, and closing a native storage engine twice may crash the JVM.
  */
 final class DiskMachineBeans implements MergedBeanDefinitionPostProcessor {
     @Override

@@ -17,7 +17,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.core.env.Environment;
 
-/** Runs the application's {@link EntityType} beans on its host, or else reaches them at {@code coracle.client.addresses}. */
+/**
+ * Auto-configuration that runs the application's {@link EntityType} beans on its host, or connects to remote hosts at
+ * {@code coracle.client.addresses}.
+ */
 @AutoConfiguration(after = RaftHostAutoConfiguration.class)
 @ConditionalOnClass(name = EntityGroups.TYPE_CLASS)
 @ConditionalOnBean(type = EntityGroups.TYPE_CLASS)

@@ -13,13 +13,16 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
 
-/** Registers a bean {@link Entities} for each bean {@link EntityType}: {@code accountsEntities} for {@code accounts}. */
+/**
+ * Registers an {@link Entities} bean for each {@link EntityType} bean, such as {@code accountsEntities} for
+ * {@code accounts}.
+ */
 record EntitiesBeans(Environment environment) implements BeanFactoryPostProcessor {
     private static final String SUFFIX = "Entities";
 
     @Override
     public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
-        // Collected first, since two types may have the same class of state.
+        // Collect the types before registering any bean, since two types may have the same state class.
         List<String> types = Stream.of(beans.getBeanNamesForType(EntityType.class, true, false))
                 .filter(name -> !hasOwnEntities(name, beans))
                 .toList();
@@ -44,7 +47,10 @@ record EntitiesBeans(Environment environment) implements BeanFactoryPostProcesso
                 || (type.resolveGeneric(0) != null && beans.getBeanNamesForType(type, true, false).length > 0);
     }
 
-    /** Reads the bean's declaration, since no bean may be created this early. */
+    /**
+     * Returns the {@code Entities} type for an {@code EntityType} bean. Reads the bean definition, since no bean may be
+     * created this early.
+     */
     private static ResolvableType typeOf(String name, ConfigurableListableBeanFactory beans) {
         Class<?> state = beans.containsBeanDefinition(name)
                 ? beans.getMergedBeanDefinition(name)

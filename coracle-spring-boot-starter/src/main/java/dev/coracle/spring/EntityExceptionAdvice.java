@@ -10,12 +10,15 @@ import org.springframework.web.bind.annotation.ControllerAdvice;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 
 /**
- * Also answers the refusals and invalid keys of entities. It replaces its superclass, since a second advice would need a higher
- * precedence, and would then go before the application's.
+ * Extends {@link RaftExceptionAdvice} to handle entities' refusals and invalid keys. It replaces that advice, since a
+ * second one would need a higher precedence, and would then run before the application's handlers.
  */
 @ControllerAdvice
 final class EntityExceptionAdvice extends RaftExceptionAdvice {
-    /** Only its text tells this fault of a rule from a conflict. */
+    /**
+     * The start of the error message for a command that hung. Only the message distinguishes this server error from a
+     * conflict.
+     */
     private static final String HUNG_CALL = "the call has hung";
 
     @Override
@@ -34,7 +37,7 @@ final class EntityExceptionAdvice extends RaftExceptionAdvice {
         return problem;
     }
 
-    /** Answers a refusal that the controller has thrown, or a command's constructor. */
+    /** Handles a {@link Refusal} that the controller or a command's constructor has thrown. */
     @ExceptionHandler(Refusal.class)
     ResponseEntity<ProblemDetail> answerRefusal(Exception thrown, Refusal refusal) throws Exception {
         return unlessWrapped(thrown, refusal, problemOf(refusal));

@@ -7,7 +7,10 @@ import java.util.Map;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.env.Environment;
 
-/** The group types of the {@code EntityType} beans, for classes that must load without the module {@code coracle-entities}. */
+/**
+ * Holds the group types of the {@code EntityType} beans, for use by classes that must load without the
+ * {@code coracle-entities} module.
+ */
 record EntityGroups(List<GroupType<?, ?, ?>> types) {
     static final String TYPE_CLASS = "dev.coracle.entities.EntityType";
     static final String PROPERTY = HostProperties.PREFIX + ".entity-shards";
@@ -21,9 +24,10 @@ record EntityGroups(List<GroupType<?, ?, ?>> types) {
     }
 
     /**
-     * Declares the shards. The number of shards has no default, because it can never be corrected.
+     * Declares the shards of each entity type on the host. The number of shards has no default, because it can never be
+     * changed.
      *
-     * @param isCustomized whether the application may declare a type itself, with further settings
+     * @param isCustomized whether the application has a customizer, which may declare a type itself
      */
     void declare(RaftHostBuilder builder, Environment environment, boolean isCustomized) {
         Map<String, Integer> shards = ShardCounts.read(environment, PROPERTY, "an EntityType", names());

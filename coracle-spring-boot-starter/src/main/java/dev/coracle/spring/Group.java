@@ -4,13 +4,16 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The Raft groups that an application can take part in. Both have the same settings, each below its own prefix. */
+/**
+ * The Raft groups that an application can configure: its own, and the store's. Both have the same properties, under
+ * different prefixes.
+ */
 enum Group {
     /** The group that replicates the application's own state machine. */
     APPLICATION(RaftProperties.PREFIX),
     STORE(StoreProperties.PREFIX);
 
-    /** The builders' errors begin with the name of a method. */
+    /** Matches a builder's error message, which begins with the name of a builder method. */
     private static final Pattern BUILDER_ERROR = Pattern.compile("([a-z][a-zA-Z]*)(:.*)", Pattern.DOTALL);
 
     private final String prefix;
@@ -23,12 +26,12 @@ enum Group {
         return prefix;
     }
 
-    /** The name of the property for a setting of a builder. */
+    /** Returns the name of the property that corresponds to a builder method. */
     String nameOf(String setting) {
         return prefix + '.' + setting.replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
     }
 
-    /** The error of a builder, with the name of the property in place of that of the method. */
+    /** Returns a builder's exception with the method name in its message replaced by the property name. */
     IllegalArgumentException renamed(IllegalArgumentException error) {
         Matcher parts = BUILDER_ERROR.matcher(String.valueOf(error.getMessage()));
         if (!parts.matches()) {

@@ -27,7 +27,10 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 import org.springframework.http.ResponseEntity;
 
-/** Adds the host's health, probes, metrics and status page. They take the place of those of the state machine's replica. */
+/**
+ * Auto-configuration for a host's health indicator, probes, metrics and status page. They replace those of the state
+ * machine's replica.
+ */
 @AutoConfiguration(after = RaftHostAutoConfiguration.class, before = RaftActuatorAutoConfiguration.class)
 @Conditional(RaftHostAutoConfiguration.Requested.class)
 @ConditionalOnSingleCandidate(RaftHost.class)
@@ -50,7 +53,7 @@ class HostActuatorAutoConfiguration {
         return LivenessReporter.after(availability, stopped, Group.APPLICATION, environment, events);
     }
 
-    /** The status page, once the application exposes it. */
+    /** Configures the status page endpoint, if the application exposes it. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication
     @ConditionalOnClass(
@@ -65,14 +68,14 @@ class HostActuatorAutoConfiguration {
                 ObjectProvider<StorePage> store,
                 Environment environment) {
             StorePage ofStore = store.getIfAvailable();
-            // The page of a hosted store is the host's page with the locks.
+            // If the host runs the store, use the store's page, which is the host's page plus the locks.
             boolean showsLocks = ofStore != null && host.groups().containsKey(Store.GROUP);
             return new StatusEndpoint(
                     showsLocks ? null : new StatusPage(host, HostObserver.of(observer)), ofStore, environment);
         }
     }
 
-    /** Metrics, unless the application has an observer of its own. */
+    /** Configures the host's metrics, unless the application has its own {@link StorageObserver}. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(MeterBinder.class)
     @ConditionalOnMissingBean(StorageObserver.class)
@@ -89,13 +92,16 @@ class HostActuatorAutoConfiguration {
                     host, observer.observer(), hasSeparateStore ? tagsOf(Group.APPLICATION) : Tags.empty());
         }
 
-        /** For a host beside a store's member: Prometheus needs the same tag keys on all meters of a name. */
+        /**
+         * Returns the tags for a process with both a host and a separate store member. Prometheus needs the same tag
+         * keys on all meters with one name.
+         */
         static Tags tagsOf(Group group) {
             return RaftActuatorAutoConfiguration.Metrics.tagsOf(group).and("type", "");
         }
     }
 
-    /** Health for Spring Boot 3. */
+    /** Configures the health indicator for Spring Boot 3. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(HealthIndicator.class)
     @ConditionalOnEnabledHealthIndicator("coracle")
@@ -107,7 +113,7 @@ class HostActuatorAutoConfiguration {
         }
     }
 
-    /** Health for Spring Boot 4. */
+    /** Configures the health indicator for Spring Boot 4. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(org.springframework.boot.health.contributor.HealthIndicator.class)
     @org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator("coracle")

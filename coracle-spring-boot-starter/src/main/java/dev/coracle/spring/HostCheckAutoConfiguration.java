@@ -9,7 +9,10 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
-/** Refuses shards without a host. The application would otherwise start without its groups, and without a word. */
+/**
+ * Fails the startup if shards are configured but no host is enabled. The application would otherwise start silently
+ * without its groups.
+ */
 @AutoConfiguration
 class HostCheckAutoConfiguration {
     @Bean

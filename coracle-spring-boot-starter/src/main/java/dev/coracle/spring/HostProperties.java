@@ -9,16 +9,20 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 
 /**
- * The settings that only a host has.
+ * The {@code coracle.host} properties, which apply only to a host.
  *
- * @param enabled Whether to run the state machine bean, the EntityType and GroupType beans and the store as groups of one host, on
- *     one port and in one data directory.
- * @param shards Number of shards per GroupType name. A type without a number runs as one group. The numbers can never change.
- * @param entityShards Number of shards per EntityType name. The numbers can never change.
- * @param zone Failure domain of this host. Groups whose types have a number of replicas are spread over the zones.
- * @param leaderZone Zone whose replicas should lead the groups that are spread over zones.
- * @param createdTypes Names of the GroupTypes whose groups are created at run time. No group is declared for these types.
- * @param repair Whether to drop the state machine bean's replica if it fails to start. The next start gets a fresh copy.
+ * @param enabled Whether to run the state machine bean, the EntityType and GroupType beans and the store as groups of
+ *     one host, which share one port and one data directory.
+ * @param shards Number of shards, by GroupType name. A type without a number runs as a single group. The numbers can
+ *     never be changed.
+ * @param entityShards Number of shards, by EntityType name. The numbers can never be changed.
+ * @param zone Failure domain of this host, such as its availability zone. Groups whose type has a replica count are
+ *     spread over the zones.
+ * @param leaderZone Preferred zone for the leaders of the groups that are spread over zones.
+ * @param createdTypes Names of the GroupTypes whose groups are created at run time. No group is declared for these
+ *     types.
+ * @param repair Whether to drop the state machine bean's replica if it fails to start. The next start gets a fresh copy
+ *     from the other hosts.
  */
 @ConfigurationProperties(HostProperties.PREFIX)
 record HostProperties(

@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.env.Environment;
 
 /**
- * Divides the properties of a member between a host and a group's type. Each method throws an {@link IllegalArgumentException}
- * if a value breaks a rule, naming the property, the value and the rule.
+ * Applies the {@code coracle.*} properties to a host's builder and to group types. The methods throw an
+ * {@link IllegalArgumentException} that names the property if a value is invalid.
  */
 final class HostSettings {
     private HostSettings() {}
 
-    /** Sets what all groups share, except for the data directory and TLS. */
+    /** Applies the properties that all groups share, except for the data directory and TLS. */
     static void applyTo(RaftHostBuilder builder, RaftProperties given) {
         refuse("learner", given.learner() ? "true" : null);
         refuse("priority", given.priority());
@@ -65,7 +65,10 @@ final class HostSettings {
         };
     }
 
-    /** Released versions ignored the property for types, so it must neither shorten their default nor fail the start. */
+    /**
+     * Returns the {@code keep-keys} value for group types, or null if it is unset or out of range. Earlier releases
+     * ignored the property for types, so it must neither shorten their default nor fail the startup.
+     */
     static @Nullable Duration keepKeysOfTypes(RaftProperties given) {
         Duration time = given.keepKeys();
         return time != null && time.compareTo(Duration.ofMinutes(10)) >= 0 && time.compareTo(Duration.ofDays(365)) <= 0
@@ -80,7 +83,10 @@ final class HostSettings {
         }
     }
 
-    /** Sets the zones, and declares one group or a set of shards for each type, under the type's name, unless its groups are created at run time. */
+    /**
+     * Sets the zones, and declares a group or a shard set for each type, under the type's name. Types whose groups are
+     * created at run time are only registered.
+     */
     static void declare(
             RaftHostBuilder builder, List<GroupType<?, ?, ?>> types, HostProperties given, Environment environment) {
         try {
@@ -114,7 +120,7 @@ final class HostSettings {
         }
     }
 
-    /** Returns the type with the settings for snapshots. */
+    /** Returns the type with the snapshot properties applied. */
     static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> withSnapshots(
             GroupType<C, R, S> type, RaftProperties given) {
         GroupType<C, R, S> result = with(type, given.snapshotEntries(), GroupType::snapshotEntries);
@@ -123,7 +129,7 @@ final class HostSettings {
         return with(result, given.catchUpEntries(), GroupType::catchUpEntries);
     }
 
-    /** Returns the type with all settings of the application's state machine. */
+    /** Returns the type with all properties of the application's state machine bean applied. */
     static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> ofApplication(
             GroupType<C, R, S> type, RaftProperties given) {
         Group group = Group.APPLICATION;

@@ -10,7 +10,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Asks for the number of shards at the first use, so that a client's application can start while the hosts are down. */
+/**
+ * An {@link Entities} client that looks up the number of shards on first use, so that the application can start while
+ * the hosts are down.
+ */
 final class LazyEntities<S> implements Entities<S> {
     private final Supplier<Entities<S>> finder;
     private volatile @Nullable Entities<S> found;
@@ -38,7 +41,10 @@ final class LazyEntities<S> implements Entities<S> {
         return new LazyEntities<>(() -> find().withTimeout(timeout));
     }
 
-    /** Takes no lock, under which callers would wait for each other's timeouts. */
+    /**
+     * Returns the real client, creating it if necessary. Takes no lock, so that callers do not wait for each other's
+     * timeouts.
+     */
     private Entities<S> find() {
         Entities<S> entities = found;
         if (entities == null) {

@@ -30,7 +30,10 @@ import org.springframework.core.annotation.AnnotationAwareOrderComparator;
  * the Spring events that they publish are passed to the {@code @EventListener} methods once those are registered.
  */
 final class ListenerBeans implements SmartInitializingSingleton, DisposableBean {
-    /** How long existing listeners wait for the other beans, one of which may in turn be waiting for a listener. */
+    /**
+     * How long the listeners wait for the other beans to be created. The wait is limited, since one of those beans may
+     * be waiting for a listener.
+     */
     static final Duration PATIENCE = Duration.ofSeconds(2);
 
     private final ObjectProvider<RaftListener> beans;
@@ -119,7 +122,7 @@ final class ListenerBeans implements SmartInitializingSingleton, DisposableBean 
         }
     }
 
-    /** Holds the lock during the replay, so that a listener's newer events wait behind the missed ones. */
+    /** Replays the missed events. Holds the lock meanwhile, so that a listener's newer events come after them. */
     @Override
     public synchronized void afterSingletonsInstantiated() {
         if (missed != null) {

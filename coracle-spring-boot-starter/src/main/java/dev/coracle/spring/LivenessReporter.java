@@ -14,8 +14,9 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.core.env.Environment;
 
 /**
- * Marks the application as broken when its member has failed. A member that was closed needs no restart. Nor does one that was
- * removed, unless it has founders, whose cluster its next start joins again.
+ * Sets the application's liveness state to broken when its member fails, so that it is restarted. A closed member needs
+ * no restart. Neither does a removed one, unless {@code founders} is set, in which case a restart joins the cluster
+ * again.
  */
 final class LivenessReporter
         implements SmartInitializingSingleton, ApplicationListener<AvailabilityChangeEvent<LivenessState>> {
@@ -23,7 +24,11 @@ final class LivenessReporter
     private final boolean rejoins;
     private final ApplicationEventPublisher events;
 
-    /** @param stopped null if there is no member, or if the application's test has replaced it by a mock */
+    /**
+     * Creates a reporter.
+     *
+     * @param stopped completes when the member stops; null if there is no member, or a test has replaced it with a mock
+     */
     LivenessReporter(
             @Nullable CompletableFuture<StopReason> stopped, boolean rejoins, ApplicationEventPublisher events) {
         this.rejoins = rejoins;
@@ -31,7 +36,10 @@ final class LivenessReporter
         this.events = events;
     }
 
-    /** Listeners are called in the order of their creation, and the reporter must correct the availability's state. */
+    /**
+     * Creates a reporter after the {@code ApplicationAvailability} bean. Listeners are called in creation order, and
+     * the reporter must be able to override that bean's state.
+     */
     static LivenessReporter after(
             ObjectProvider<ApplicationAvailability> availability,
             @Nullable CompletableFuture<StopReason> stopped,
@@ -50,7 +58,10 @@ final class LivenessReporter
         var unused = stopped.thenAccept(this::report);
     }
 
-    /** Spring Boot declares the application live after its start, even if the member failed while replaying its log. */
+    /**
+     * Reports a failure again when Spring Boot declares the application live, which it does even if the member failed
+     * while replaying its log.
+     */
     @Override
     public void onApplicationEvent(AvailabilityChangeEvent<LivenessState> event) {
         if (event.getState() == LivenessState.CORRECT && stopped.isDone()) {

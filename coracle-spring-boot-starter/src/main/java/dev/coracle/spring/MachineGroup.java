@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /** The group in which a host runs the application's {@link StateMachine} bean. */
 final class MachineGroup {
-    /** The name of the group and of its type. Clusters record it, so it never changes. */
+    /** The name of the group and of its type. It is stored in clusters, so it must never change. */
     static final String NAME = "application";
 
     private static final long POLL_MILLIS = 20;
@@ -28,7 +28,11 @@ final class MachineGroup {
     private final CompletableFuture<StopReason> replaced = new CompletableFuture<>();
     private final GroupType<Object, Object, StateMachine<Object, Object>> type;
 
-    /** @throws IllegalArgumentException if a property or a bean breaks a rule */
+    /**
+     * Creates the group type for a state machine bean.
+     *
+     * @throws IllegalArgumentException if a property or a bean is invalid
+     */
     MachineGroup(StateMachine<Object, Object> machine, Codecs codecs, RaftProperties properties) {
         GroupType<Object, Object, StateMachine<Object, Object>> plain = GroupType.of(
                         NAME, group -> once(machine), codecs.commands(), codecs.results())
@@ -38,7 +42,10 @@ final class MachineGroup {
                 versions == null ? plain : plain.commandVersion(versions::neededBy), properties);
     }
 
-    /** A second start would apply the log to a machine that has applied it already. */
+    /**
+     * Returns the state machine bean the first time, and throws afterward. A second start would apply the log to a
+     * state machine that has already applied it.
+     */
     private StateMachine<Object, Object> once(StateMachine<Object, Object> machine) {
         if (machineUsed.getAndSet(true)) {
             String text = "the state machine bean has run before, and a replica needs a new machine;"
@@ -53,7 +60,10 @@ final class MachineGroup {
         return machine;
     }
 
-    /** Completes when a sound replica has been replaced, as in a restore. Its successor needs a new state machine, and so a restart of the application. */
+    /**
+     * Returns a future that completes when a healthy replica has been replaced, as in a restore. Its successor needs a
+     * new state machine, and therefore a restart of the application.
+     */
     CompletableFuture<StopReason> replaced() {
         return replaced;
     }
@@ -67,12 +77,14 @@ final class MachineGroup {
     }
 
     /**
-     * Returns the host's replica. At the first start, that waits until a majority of the hosts has created the group. If the
-     * other hosts run without the state machine, it returns a stand-in, since a rolling upgrade reaches them only after this start.
+     * Waits for the host's replica and returns it. At the first start, that takes until a majority of the hosts has
+     * created the group. If the other hosts run without the state machine, a placeholder is returned, since a rolling
+     * upgrade reaches them only after this host has started.
      *
-     * <p>Spring's shutdown hook interrupts a start only if its thread waits without a timeout. So another thread polls.
+     * <p>Another thread does the polling, because Spring's shutdown hook interrupts a startup only if its thread waits
+     * without a timeout.
      *
-     * @param repairs whether a replica that does not start is dropped, so that the next start gets a fresh copy
+     * @param repairs whether to drop a replica that fails to start, so that the next start gets a fresh copy
      * @throws IllegalStateException if the replica or the host has stopped
      */
     Raft<?, ?, ?> awaitReplica(RaftHost host, boolean repairs) throws InterruptedException {
@@ -96,7 +108,7 @@ final class MachineGroup {
         }
     }
 
-    /** Returns the outcome. */
+    /** Drops the replica, and returns a message that describes the outcome. */
     private static String repair(RaftHost host) throws InterruptedException {
         try {
             host.repair(NAME).get();
@@ -126,7 +138,11 @@ final class MachineGroup {
         }
     }
 
-    /** @throws IllegalStateException if the replica will not come */
+    /**
+     * Returns the reason why the replica is not running yet.
+     *
+     * @throws IllegalStateException if the replica will never start
+     */
     private static String whyWaiting(RaftHost host) {
         if (host.stopped().isDone()) {
             throw new IllegalStateException(

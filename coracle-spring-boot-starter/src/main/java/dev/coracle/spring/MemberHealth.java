@@ -17,13 +17,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /**
- * The health of a member or a host, as it knows it without asking anybody.
+ * The health of a member or a host, determined locally without contacting other members.
  *
  * @param isUp whether the member is {@linkplain RaftStatus#isReady ready}
- * @param details what an operator should know
+ * @param details the details that the health indicator shows
  */
 record MemberHealth(boolean isUp, Map<String, Object> details) {
-    /** A member that takes longer to give its status hangs. */
+    /** How long to wait for the status. A member that takes longer is reported as down. */
     private static final long PATIENCE_MILLIS = 1_000;
 
     private static final int MAX_WARNINGS = 10;
@@ -33,7 +33,10 @@ record MemberHealth(boolean isUp, Map<String, Object> details) {
         return of(Long.toUnsignedString(raft.id()), raft.stopped(), raft::statusAsync);
     }
 
-    /** The status only counts the stopped replicas, so their reasons are added to its warnings. */
+    /**
+     * Returns a host's health. The reasons why replicas have stopped are added to the warnings, since the status only
+     * counts those replicas.
+     */
     static MemberHealth of(RaftHost host) {
         MemberHealth health = of(Long.toUnsignedString(host.id()), host.stopped(), host::memberStatus);
         List<String> stopped = groupsOf(host).stream()
@@ -53,7 +56,9 @@ record MemberHealth(boolean isUp, Map<String, Object> details) {
         return new MemberHealth(health.isUp(), details);
     }
 
-    /** None if the host hangs, which its own status shows. */
+    /**
+     * Returns the status of a host's groups, or an empty list if the host hangs, which its own status already shows.
+     */
     private static List<GroupStatus> groupsOf(RaftHost host) {
         return host.statusAsync()
                 .thenApply(HostStatus::groups)

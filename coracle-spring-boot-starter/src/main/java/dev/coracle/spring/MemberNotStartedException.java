@@ -1,6 +1,6 @@
 package dev.coracle.spring;
 
-/** The member or the store of this application does not start: the cause says why, and what to do. */
+/** Signals that the application's member, host or store could not be started. The cause says why, and what to do. */
 final class MemberNotStartedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -18,12 +18,15 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
 import org.springframework.core.env.Environment;
 
-/** Refuses properties that Spring would silently ignore or misread, so that a member would start empty, alone or without TLS. */
+/**
+ * Rejects properties that Spring would silently ignore or misread, and that would make a member start empty, alone or
+ * without TLS.
+ */
 final class PropertyCheck {
     /**
-     * A setting whose default would silently change the member's data, membership or security.
+     * A setting for which falling back to the default would silently change the member's data, membership or security.
      *
-     * @param synonyms matches what other programs call it
+     * @param synonyms a regular expression for the names that other programs use for this setting
      */
     private record Critical(String setting, boolean isSet, String synonyms) {
         boolean resembles(String name) {
@@ -38,23 +41,27 @@ final class PropertyCheck {
         }
     }
 
-    /** What only a shell expands, an unresolved placeholder, invisible characters, and UTF-8 that was read as Latin-1. */
+    /**
+     * Matches signs of a mangled path: shell syntax, an unresolved placeholder, invisible characters, or UTF-8 that was
+     * read as Latin-1.
+     */
     private static final Pattern MANGLED =
             Pattern.compile("^[~\"']|\\$[{(\\w]|\\h$|[\\p{Cc}\\ufffd]|[\\xc2-\\xf4][\\x80-\\xbf]");
 
     private PropertyCheck() {}
 
     /**
-     * Throws an {@link IllegalArgumentException} that names the property and the reason.
+     * Checks a group's properties, and throws an {@link IllegalArgumentException} that names an invalid one.
      *
-     * @param isCustomized whether the application configures the builder, perhaps from its own properties under the prefix
+     * @param isCustomized whether the application customizes the builder, possibly from its own properties under the
+     *     same prefix
      */
     static void run(Group group, RaftProperties properties, Environment environment, boolean isCustomized) {
         checkNames(group, environment, isCustomized ? List.of() : critical(properties));
         checkDirectory(group, properties);
     }
 
-    /** Only warns of unknown names, for an application that has no member. */
+    /** Logs a warning for each unknown property, without failing. Used for an application that has no member. */
     static void warnOfUnknown(Environment environment) {
         checkNames(Group.APPLICATION, environment, List.of());
     }
@@ -67,8 +74,8 @@ final class PropertyCheck {
                             Bindable.of(RaftProperties.class),
                             new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter()));
         } catch (BindException e) {
-            // Spring has bound the properties before, so other failures only mean that the application has its own
-            // converters.
+            // Ignore other failures. Spring has already bound the properties, so they only mean that the application
+            // has its own converters.
             if (e.getCause() instanceof UnboundConfigurationPropertiesException unbound) {
 
                 unbound.getUnboundProperties().stream()
@@ -119,7 +126,10 @@ final class PropertyCheck {
                 new Critical("certificateRoles", given.certificateRoles(), "certroles"));
     }
 
-    /** Applications may keep their own properties under the prefix, so only one that resembles a missing setting is refused. */
+    /**
+     * Rejects an unknown property if it resembles a critical setting that is unset, and otherwise warns. Applications
+     * may keep their own properties under the prefix.
+     */
     private static void checkUnknown(Group group, ConfigurationProperty property, List<Critical> settings) {
         int depth = ConfigurationPropertyName.of(group.prefix()).getNumberOfElements();
         String name = property.getName().getElement(depth, ConfigurationPropertyName.Form.UNIFORM);
@@ -130,7 +140,8 @@ final class PropertyCheck {
                         text + "; correct or remove it, see " + group.nameOf(critical.setting()));
             }
         }
-        // The check of the application's prefix, which includes the store's, warns of all other names.
+        // Avoid duplicate warnings: the check of the application's prefix also covers the other names under the
+        // store's.
         if (group == Group.APPLICATION || StoreRequested.isSetting(property.getName())) {
             LogFactory.getLog(PropertyCheck.class).warn(text);
         }

@@ -20,10 +20,11 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.Ordered;
 
 /**
- * Holds {@link PublisherBean}s back until all beans exist, and stops them when the context begins to close. At other times a
- * publisher may return normally without having delivered anything, as {@code publishEvent} does without listeners.
+ * Delays calls to {@link PublisherBean}s until all beans exist, and stops them when the context begins to close.
+ * Outside that period, a publisher may return normally without delivering anything, as {@code publishEvent} does if
+ * there are no listeners.
  *
- * <p>The first wait is bounded, because a bean may in turn be waiting for an event while it is created.
+ * <p>The initial wait is limited, because a bean that is being created may itself be waiting for an event.
  */
 final class PublisherGate
         implements ApplicationListener<ContextClosedEvent>, SmartInitializingSingleton, Ordered, DisposableBean {
@@ -35,14 +36,15 @@ final class PublisherGate
     volatile Duration patience = Duration.ofSeconds(10);
 
     PublisherGate(ConfigurableApplicationContext context) {
-        // Not a bean, because another thread could not create that while the starting thread waits.
+        // Register the listener directly. As a bean, it could not be created by another thread while the starting
+        // thread waits.
         context.addApplicationListener(new EarlyEvents());
         this.context = context;
     }
 
     /**
-     * Wraps a bean for the member or host. A batch that is unfinished at the close never completes. That is no failure to warn
-     * about, because the member is about to stop and the next leader retries the batch.
+     * Wraps a publisher bean for the member or host. A batch that is unfinished when the context closes never
+     * completes. That needs no warning, because the member is about to stop and the next leader retries the batch.
      */
     <T> Publisher<T> guard(Publisher<T> bean) {
         return new Publisher<>() {
@@ -71,7 +73,10 @@ final class PublisherGate
         };
     }
 
-    /** Spring has registered the {@code @EventListener} methods by now, and has not started the lifecycle beans yet. */
+    /**
+     * Opens the gate. By now Spring has registered the {@code @EventListener} methods, and has not started the
+     * lifecycle beans yet.
+     */
     @Override
     public void afterSingletonsInstantiated() {
         beansExist.countDown();
@@ -79,13 +84,13 @@ final class PublisherGate
 
     @Override
     public void onApplicationEvent(ContextClosedEvent event) {
-        // The events of child contexts arrive here too, such as those of a management server.
+        // Ignore the events of child contexts, such as that of a management server.
         if (event.getApplicationContext().equals(context)) {
             destroy();
         }
     }
 
-    /** The gate must be closed before the application's listeners release anything. */
+    /** Returns the highest precedence, so that the gate closes before the application's listeners release anything. */
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;
@@ -96,7 +101,7 @@ final class PublisherGate
         return false;
     }
 
-    /** Also releases the publishers' threads if the application fails to start. */
+    /** Closes the gate. This also releases the publishers' threads if the application fails to start. */
     @Override
     public void destroy() {
         closed = true;

@@ -25,7 +25,10 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 import org.springframework.http.ResponseEntity;
 
-/** Adds health, probes, metrics and the status page, where the application has the libraries for that. */
+/**
+ * Auto-configuration for a member's health indicator, probes, metrics and status page, each if the necessary libraries
+ * are present.
+ */
 @AutoConfiguration(after = RaftAutoConfiguration.class)
 @ConditionalOnSingleCandidate(Raft.class)
 class RaftActuatorAutoConfiguration {
@@ -45,7 +48,7 @@ class RaftActuatorAutoConfiguration {
         return LivenessReporter.after(availability, raft.stopped(), Group.APPLICATION, environment, events);
     }
 
-    /** The status page, once the application exposes it. */
+    /** Configures the status page endpoint, if the application exposes it. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication
     @ConditionalOnClass(
@@ -65,7 +68,7 @@ class RaftActuatorAutoConfiguration {
         }
     }
 
-    /** Health for Spring Boot 3. */
+    /** Configures the health indicator for Spring Boot 3. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(HealthIndicator.class)
     @ConditionalOnEnabledHealthIndicator("coracle")
@@ -83,7 +86,7 @@ class RaftActuatorAutoConfiguration {
         }
     }
 
-    /** Health for Spring Boot 4, which has the same classes in another package. */
+    /** Configures the health indicator for Spring Boot 4, which has the same classes in another package. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(org.springframework.boot.health.contributor.HealthIndicator.class)
     @org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator("coracle")
@@ -104,8 +107,8 @@ class RaftActuatorAutoConfiguration {
     }
 
     /**
-     * Metrics, which Spring Boot binds to the registry of the application. The observer is one of the beans that the member is
-     * built with; an application with an observer of its own decides what is measured.
+     * Configures the member's metrics, which Spring Boot binds to the application's registry. It is skipped if the
+     * application has its own {@link StorageObserver}, since a member takes only one.
      */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(MeterBinder.class)

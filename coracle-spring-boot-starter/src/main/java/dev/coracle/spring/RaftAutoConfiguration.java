@@ -23,11 +23,12 @@ import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.core.env.Environment;
 
 /**
- * Starts a member that replicates the application's {@link StateMachine}, as a bean of type {@link Raft}.
+ * Auto-configuration that starts a member to replicate the application's {@link StateMachine} bean, and provides the
+ * member as a {@link Raft} bean.
  *
- * <p>A {@code Raft} exists only as a running member, so the member starts when the bean is created: after the state machine
- * with all that it needs, before the beans that use the member, and before the web server. It stops when the bean is
- * destroyed: after the web server has answered its last request, and after the beans that use the member.
+ * <p>The member starts when its bean is created: after the state machine and its dependencies, and before the beans
+ * that use the member and the web server. It stops when the bean is destroyed: after the web server has handled its
+ * last request, and after the beans that use the member.
  */
 @AutoConfiguration
 @ConditionalOnSingleCandidate(StateMachine.class)
@@ -45,11 +46,11 @@ public class RaftAutoConfiguration {
         return new ListenerBeans(listeners, context, ListenerBeans.PATIENCE);
     }
 
-    // Members must run although nobody has used them yet.
+    // Never lazy: a member must run even if no bean uses it.
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
-    @SuppressWarnings("unchecked") // The types of the beans have been compared where that matters: for the codecs.
+    @SuppressWarnings("unchecked") // The bean types were checked where it matters, for the codecs.
     Raft<?, ?, ?> raft(
             StateMachine<?, ?> machine,
             RaftProperties properties,

@@ -23,15 +23,16 @@ import org.springframework.core.ResolvableType;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
- * Provides a {@link RaftClient} if {@code coracle.client.addresses} is set. Without a state machine, only the injection point
- * knows the types of commands and results, so the bean is a prototype. Injection points with equal types share one client.
+ * Auto-configuration that provides a {@link RaftClient} if {@code coracle.client.addresses} is set. The bean is a
+ * prototype, because only the injection point knows the command and result types. Injection points with the same types
+ * share one client.
  */
 @AutoConfiguration
 @Conditional(RaftClientAutoConfiguration.HasAddresses.class)
 @ConditionalOnMissingBean(RaftClient.class)
 @EnableConfigurationProperties(RaftProperties.class)
 class RaftClientAutoConfiguration implements DisposableBean {
-    /** Also matches a YAML list, which {@code ConditionalOnProperty} does not. */
+    /** Matches if client addresses are set. Unlike {@code ConditionalOnProperty}, it also matches a YAML list. */
     static final class HasAddresses implements Condition {
         @Override
         public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {

@@ -5,8 +5,9 @@ import dev.coracle.StateMachine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sets what the properties below {@code coracle.} cannot say, and has the last word on what they can. Every bean of this
- * type is applied to the member's builder before the member starts, in the order of the beans.
+ * A callback that customizes the member's builder, for settings that have no {@code coracle.*} property. All beans of
+ * this type are applied in order, after the properties and before the member starts, so they can override the
+ * properties.
  *
  * <pre>{@code
  * @Bean
@@ -15,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * @param <C> the commands
- * @param <R> the results
- * @param <S> the state machine
+ * @param <C> the command type
+ * @param <R> the result type
+ * @param <S> the state machine type
  */
 @FunctionalInterface
 public interface RaftCustomizer<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
-    /** Changes the settings of the member that is about to start. */
+    /** Customizes the builder of the member that is about to start. */
     void customize(RaftBuilder<C, R, S> builder);
 }

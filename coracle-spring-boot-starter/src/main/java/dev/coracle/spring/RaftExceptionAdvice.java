@@ -29,18 +29,24 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
 @ControllerAdvice
 @Order(Ordered.LOWEST_PRECEDENCE)
 class RaftExceptionAdvice {
-    /** An election takes a second or two with the default settings. */
+    /** The value of the Retry-After header. An election takes a second or two with the default settings. */
     private static final String RETRY_AFTER_SECONDS = "1";
 
     private static final long LOG_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** Members report a broken query as a refusal. Only the message distinguishes it from a refusal by the application. */
+    /**
+     * Matches the message of a query that threw or hung. Members report that as a refusal, and only the message
+     * distinguishes it from a refusal by the application.
+     */
     private static final Pattern BROKEN_QUERY = Pattern.compile(
             "the query (threw: |.*, so it is not repeated at another member)|the state machine does not support client queries");
 
     private static final String REUSED_KEY = "key: it was already used by another command";
 
-    /** When each kind of failure was last logged. An election fails all requests at once. */
+    /**
+     * The time at which each kind of failure was last logged. Logging is rate-limited, since an election fails all
+     * pending requests together.
+     */
     private final Map<RaftException.Kind, Long> loggedNanos = new EnumMap<>(RaftException.Kind.class);
 
     /**
@@ -67,7 +73,7 @@ class RaftExceptionAdvice {
         return answer.body(problem);
     }
 
-    /** Responds with 400 to an invalid request key, unless the application has wrapped the exception. */
+    /** Responds with 400 to an invalid idempotency key, unless the application has wrapped the exception. */
     @ExceptionHandler(Once.InvalidKeyException.class)
     ResponseEntity<ProblemDetail> answerKey(Exception thrown, Once.InvalidKeyException failure) throws Exception {
         return unlessWrapped(thrown, failure, badRequest(failure));
@@ -91,7 +97,7 @@ class RaftExceptionAdvice {
     ProblemDetail report(RaftException failure) {
         if ((isBrokenQuery(failure) || !(failure.getCause() instanceof CommandRefusedException))
                 && isTimeToLog(failure.kind())) {
-            // The message may quote a caller's input, which must not start a log line or control a terminal.
+            // Remove control characters, since the message may contain a caller's input, which could forge log lines.
             String line = ("a request has failed: " + failure.getMessage()).replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", " ");
             LogFactory.getLog(RaftExceptionAdvice.class).warn(line);
         }

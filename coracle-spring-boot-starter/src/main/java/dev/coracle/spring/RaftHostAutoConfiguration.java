@@ -33,8 +33,9 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * With {@code coracle.host.enabled}, starts a {@link RaftHost} whose groups are the application's {@link StateMachine}, its
- * {@code EntityType} and {@link GroupType} beans and the store. The host starts before the beans that use it, and stops after them.
+ * Auto-configuration that starts a {@link RaftHost} if {@code coracle.host.enabled} is true. The host runs the
+ * application's {@link StateMachine}, {@code EntityType} and {@link GroupType} beans, and the store, as its groups. It
+ * starts before the beans that use it, and stops after them.
  */
 @AutoConfiguration(before = {RaftAutoConfiguration.class, StoreAutoConfiguration.class})
 @Conditional(RaftHostAutoConfiguration.Requested.class)
@@ -59,7 +60,7 @@ public class RaftHostAutoConfiguration {
         return new ShardsBeans(environment);
     }
 
-    // Hosts must run although nobody has used them yet.
+    // Never lazy: a host must run even if no bean uses it.
     @Bean
     @Lazy(false)
     RaftHost raftHost(
@@ -105,7 +106,9 @@ public class RaftHostAutoConfiguration {
         builder.publisher(bean.topic(), gate.guard(bean));
     }
 
-    /** A host needs files. These are lost when it stops, like the state of a member in memory. */
+    /**
+     * Emulates in-memory mode, since a host always needs files. The temporary directory is deleted when the host stops.
+     */
     private static RaftHost startInTemporaryDirectory(RaftHostBuilder builder)
             throws IOException, StartException, StorageException {
         Path directory = Files.createTempDirectory("coracle-host-");
@@ -120,7 +123,10 @@ public class RaftHostAutoConfiguration {
         }
     }
 
-    /** Its {@code Raft} bean takes the place of that of {@link RaftAutoConfiguration}. */
+    /**
+     * Runs the state machine bean as a group of the host. Its {@code Raft} bean replaces that of
+     * {@link RaftAutoConfiguration}.
+     */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnSingleCandidate(StateMachine.class)
     @ConditionalOnMissingBean(Raft.class)
@@ -128,7 +134,7 @@ public class RaftHostAutoConfiguration {
         private static final String SUBJECT = "the replica of the state machine";
 
         @Bean
-        @SuppressWarnings("unchecked") // The types of the beans have been compared where that matters: for the codecs.
+        @SuppressWarnings("unchecked") // The bean types were checked where it matters, for the codecs.
         MachineGroup coracleMachineGroup(
                 StateMachine<?, ?> machine, RaftProperties properties, ConfigurableListableBeanFactory beans) {
             try {
@@ -144,7 +150,7 @@ public class RaftHostAutoConfiguration {
             }
         }
 
-        // The host closes the replica, after it has handed over all leaderships at once.
+        // No destroy method: the host closes the replica, after handing over the leadership of all groups together.
         @Bean(destroyMethod = "")
         @Lazy(false)
         Raft<?, ?, ?> raft(RaftHost host, MachineGroup group, HostProperties properties) throws InterruptedException {

@@ -3,8 +3,8 @@ package dev.coracle.spring;
 import dev.coracle.RaftHostBuilder;
 
 /**
- * Sets what the properties cannot say about the host of {@code coracle.host.enabled}, and has the last word on what they can.
- * Every bean of this type is applied to the host's builder before the host starts, in the order of the beans.
+ * A callback that customizes the builder of the host that {@code coracle.host.enabled} starts. All beans of this type
+ * are applied in order, after the properties and before the host starts, so they can override the properties.
  *
  * <pre>{@code
  * @Bean
@@ -15,6 +15,6 @@ import dev.coracle.RaftHostBuilder;
  */
 @FunctionalInterface
 public interface RaftHostCustomizer {
-    /** Changes the groups or the settings of the host that is about to start. */
+    /** Customizes the groups or the settings of the host that is about to start. */
     void customize(RaftHostBuilder builder);
 }

@@ -18,59 +18,70 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
 /**
- * The settings of a member that fit into a file. What is not given keeps the default of {@link RaftBuilder}.
+ * The {@code coracle.*} properties of a member, a host or a client. An unset property keeps the default of
+ * {@link RaftBuilder}.
  *
- * @param enabled Whether the application takes part in this group.
- * @param raftAddress Address to listen on for the other members, host:port.
- * @param advertiseAddress Address that the other members use, if it is not the one to listen on.
- * @param dataDirectory Where the member keeps its log, its snapshots and its identity.
- * @param inMemory Whether the member keeps everything in memory instead, and loses it when it stops. Overrides
+ * @param enabled Whether to start the member or client that these properties configure.
+ * @param raftAddress Address on which to listen for other members and clients, as host:port.
+ * @param advertiseAddress Address at which the other members reach this one, if it differs from raft-address.
+ * @param dataDirectory Directory in which the member stores its log, its snapshots and its identity.
+ * @param inMemory Whether to keep all data in memory, so that it is lost when the member stops. Overrides
  *     data-directory and require-data.
- * @param founders Addresses of the first members, the same on all members, also on later ones. A member without data founds
- *     the cluster with them or joins it, and waits until it can.
- * @param members First members of a new cluster, the same on each of them: their addresses by their ids.
- * @param id Which of the members this one is, if its address does not tell.
- * @param join Addresses of members whose cluster this one joins if it has no data. Overrides founders, members and id.
- * @param bootstrap Addresses to ask for a cluster to join before a member without data begins a new one.
- * @param replaces With join: id of a lost member whose place the new one takes.
- * @param learner With join: whether the new member gets the log and answers reads, but does not vote.
- * @param requireData Whether to refuse an empty data directory, which a volume that is not mounted looks like.
- * @param ignoreCluster Releases a founder that stopped because another cluster called it: the id that the error names.
- * @param clusterName Name of the cluster, the same on all members. Default "default".
- * @param applicationName Name of the application. Members, clients and data directories with another name are refused. A store
- *     ignores it.
- * @param dialect Whose bytes a new cluster speaks: native, or raft-rs for clusters with members of raftify.
- * @param priority How much this member is to lead, compared with the others. Default 0.
- * @param requestTimeout How long a request may take that names no time of its own. Default 5s.
- * @param tickInterval Unit of elections and heartbeats, the same on all members. Default 100ms.
- * @param electionTicks How many ticks a follower waits for its leader. Default 10.
- * @param heartbeatTicks How many ticks lie between two heartbeats. Default 1, and 2 on a host.
- * @param snapshotEntries After how many entries a snapshot is taken. Default 50000.
- * @param snapshotBytes After how many bytes of entries a snapshot is taken. Default 64MB.
- * @param snapshotInterval How long after a snapshot the next one is taken, if anything was applied since. Default 0s, for no
- *     such limit.
- * @param catchUpEntries How many entries before a snapshot are kept for members that are a little behind. Default 5000.
- * @param maxSnapshotTransfers How many snapshots may be sent at once, and how many may be received. Default 4.
- * @param snapshotBytesPerSecond How many bytes of snapshots may be sent in a second, and how many may be received. Default
- *     100MB; 0 for no limit.
- * @param segmentBytes Size of the files of the log. Default 64000000B.
- * @param maxEntryBytes How large a command may be, the same on all members. Default 1MB.
- * @param maxPendingBytes How many bytes of requests may be under way on this member. Default 64MB.
- * @param daemonThreads Whether the process may end while the member runs. Default true; false keeps an application alive that
- *     has no web server.
- * @param olderMembers Whether members of a version before client sessions may take part, during an upgrade.
- * @param applicationVersion Version of the application, raised with each release that adds or changes commands. Default 0.
- * @param effectsSince The application version in which the state machine became an ActiveStateMachine. Default 0: it always was.
- * @param maxEffectBytes How much heap the pending events and messages may take, and the timers, and the keys. Default: a share of
- *     the heap.
- * @param keepKeys How long the key of a command is kept. Default 10m. On a host, a longer time also applies to each GroupType
- *     that sets none.
- * @param acceptCodecShape Lets the member start although its records changed incompatibly: the value that the error names.
- * @param skipEntry Commands that stop the state machine and are skipped, the same on all members: CLUSTER:INDEX, as the error
- *     names it.
- * @param certificateRoles Whether others may do only what their certificates say: as members, clients or administrators.
- * @param ssl How the members encrypt what they send to each other. Without it, they do not.
- * @param client A client for an application that is not a member.
+ * @param founders Addresses of the cluster's initial members. Use the same list on all members, including those added
+ *     later. A member without data bootstraps the cluster with them or joins it, and waits until it can.
+ * @param members Addresses of the initial members of a new cluster, by member ID. Must be the same on each of them.
+ * @param id ID of this member among the initial members, if its address does not identify it.
+ * @param join Addresses of members whose cluster this member joins if it has no data. Overrides founders, members and
+ *     id.
+ * @param bootstrap Addresses at which a member without data looks for a cluster to join, before it creates a new one.
+ * @param replaces ID of a lost member that this member replaces when it joins.
+ * @param learner Whether to join as a learner, which receives the log and serves reads, but does not vote.
+ * @param requireData Whether to refuse to start with an empty data directory, which may mean that a volume is not
+ *     mounted.
+ * @param ignoreCluster Lets an initial member start again after it stopped because another cluster contacted it. Set it
+ *     to the ID from the error message.
+ * @param clusterName Name of the cluster, which must be the same on all members. Default "default".
+ * @param applicationName Name of the application. Members, clients and data directories with another name are refused.
+ *     A store ignores it.
+ * @param dialect Wire format of a new cluster: native, or raft-rs for clusters that include raftify members.
+ * @param priority Preference for this member as the leader, relative to the other members. Default 0.
+ * @param requestTimeout Timeout of requests that do not specify their own. Default 5s.
+ * @param tickInterval Length of a tick, the unit of election timeouts and heartbeats. Must be the same on all members.
+ *     Default 100ms.
+ * @param electionTicks Number of ticks that a follower waits to hear from its leader before it starts an election.
+ *     Default 10.
+ * @param heartbeatTicks Number of ticks between heartbeats. Default 1, and 2 on a host.
+ * @param snapshotEntries Number of log entries after which a snapshot is taken. Default 50000.
+ * @param snapshotBytes Size of the log entries after which a snapshot is taken. Default 64MB.
+ * @param snapshotInterval Time after which the next snapshot is taken, if anything was applied since the last one.
+ *     Default 0s, which turns this off.
+ * @param catchUpEntries Number of log entries before a snapshot that are kept for slightly lagging members. Default
+ *     5000.
+ * @param maxSnapshotTransfers Maximum number of snapshots that are sent concurrently, and likewise received. Default 4.
+ * @param snapshotBytesPerSecond Maximum rate at which snapshots are sent, and likewise received. Default 100MB; 0 for
+ *     no limit.
+ * @param segmentBytes Size of the log's segment files. Default 64000000B.
+ * @param maxEntryBytes Maximum size of an encoded command. Must be the same on all members. Default 1MB.
+ * @param maxPendingBytes Maximum total size of the requests in flight on this member. Default 64MB.
+ * @param daemonThreads Whether the JVM may exit while the member is running. Default true; false keeps an application
+ *     without a web server alive.
+ * @param olderMembers Whether to allow members of a version without client sessions, during an upgrade.
+ * @param applicationVersion Version of the application. Raise it with each release that adds or changes commands.
+ *     Default 0.
+ * @param effectsSince Application version in which the state machine became an ActiveStateMachine. Default 0, which
+ *     means that it always was one.
+ * @param maxEffectBytes Heap limit for the pending events and messages, and separately for the timers and for the
+ *     idempotency keys. Default: a share of the heap.
+ * @param keepKeys How long a command's idempotency key is kept. Default 10m. On a host, a longer time also applies to
+ *     each GroupType that sets none.
+ * @param acceptCodecShape Lets the member start although its records have changed incompatibly. Set it to the ID from
+ *     the error message. No data is converted.
+ * @param skipEntry Log entries to skip because they stop the state machine, as CLUSTER:INDEX from the error message.
+ *     Must be the same on all members.
+ * @param certificateRoles Whether to restrict each peer to the role in its certificate: member, client or
+ *     administrator.
+ * @param ssl Mutual TLS for the connections between members. Without it, the traffic is not encrypted.
+ * @param client Settings of a client, for an application that is not a member.
  */
 @ConfigurationProperties(RaftProperties.PREFIX)
 record RaftProperties(
@@ -119,20 +130,22 @@ record RaftProperties(
     static final String PREFIX = "coracle";
 
     /**
-     * How the members encrypt what they send to each other.
+     * The properties for mutual TLS between members.
      *
-     * @param bundle Name of an SSL bundle with the member's certificate and the authority that signs those of all members.
+     * @param bundle Name of an SSL bundle with the member's certificate, and the certificate authority that signs those
+     *     of all members.
      */
     record Ssl(@Nullable String bundle) {
         static final String BUNDLE = "ssl.bundle";
     }
 
     /**
-     * A client for an application that is not a member.
+     * The properties of a client, for an application that is not a member.
      *
-     * @param addresses Addresses of members, host:port. One that answers is enough.
-     * @param repeatLostQueries Whether a query goes to the next leader if the first one dies without a reply. Default true; turn
-     *     it off if a query can end a member's process. Also applies to the queries of a member or a host.
+     * @param addresses Addresses of members, as host:port. It is enough if one of them is reachable.
+     * @param repeatLostQueries Whether to retry a query on the next leader if the first one fails without responding.
+     *     Default true; turn it off if a query can crash a member's process. Also applies to the queries of a member or
+     *     a host.
      */
     record Client(
             @Nullable List<String> addresses, @Nullable Boolean repeatLostQueries) {
@@ -158,9 +171,9 @@ record RaftProperties(
     }
 
     /**
-     * Hands the settings to a builder, whose errors name the properties from then on.
+     * Applies the properties to a member's builder, and makes the builder's errors use the property names.
      *
-     * @throws IllegalArgumentException if a value breaks a rule, naming the property, the value and the rule
+     * @throws IllegalArgumentException if a value is invalid; the message names the property
      */
     void applyTo(RaftBuilder<?, ?, ?> builder, Group group) {
         builder.settingNames(group::nameOf)
@@ -209,9 +222,9 @@ record RaftProperties(
     }
 
     /**
-     * Hands a client the settings that apply to it.
+     * Applies the properties that are relevant to a client to its builder.
      *
-     * @throws IllegalArgumentException if a value breaks a rule, naming the property, the value and the rule
+     * @throws IllegalArgumentException if a value is invalid; the message names the property
      */
     void applyTo(RaftClient.Builder<?, ?> builder, Group group) {
         if (!hasClient()) {
@@ -234,7 +247,10 @@ record RaftProperties(
         }
     }
 
-    /** The same for a client of hosts, whose errors name the builder's methods. */
+    /**
+     * Applies the relevant properties to the builder of a host client. Its errors name the builder's methods, not the
+     * properties.
+     */
     void applyTo(HostClient.Builder builder) {
         builder.addresses(clientAddresses());
         set(repeatLostQueries(), builder::repeatLostQueries);
@@ -251,7 +267,10 @@ record RaftProperties(
         }
     }
 
-    /** The methods of a member's or a host's builder that say how an empty directory begins. */
+    /**
+     * The methods of a member's or a host's builder that determine how it bootstraps or joins a cluster when it has no
+     * data.
+     */
     record Modes(
             LongConsumer id,
             Consumer<String[]> founders,
@@ -270,7 +289,7 @@ record RaftProperties(
                     group.nameOf("founders") + ": " + founders + " must not be given with " + group.nameOf("members")
                             + " or " + group.nameOf("bootstrap") + ", which also say how a member without data begins");
         }
-        // Spring cannot unset a map, so an emptied instance and a test both inherit the members of the shared file.
+        // Spring cannot unset a map, so ignore the members from a shared file if this is a test or if join is set.
         boolean isTestOnAnyPort =
                 inMemory && dataDirectory != null && raftAddress != null && raftAddress.endsWith(":0");
         if (members == null) {

@@ -14,7 +14,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.http.ProblemDetail;
 import org.springframework.web.bind.annotation.ControllerAdvice;
 
-/** Answers the web requests whose commands or queries fail. */
+/** Auto-configuration that turns failed commands and queries in web requests into HTTP error responses. */
 @AutoConfiguration(
         after = {
             RaftHostAutoConfiguration.class,

@@ -11,8 +11,8 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
 
 /**
- * Adds the members to the readiness probe, unless the application configures that group itself. It uses properties because
- * they are the same in Spring Boot 3 and 4, and the classes are not.
+ * Adds Coracle's health indicators to the readiness probe, unless the application configures that health group itself.
+ * It sets properties because those are the same in Spring Boot 3 and 4, and the classes are not.
  */
 final class ReadinessGroup implements BeanFactoryPostProcessor {
     private static final String GROUP = "management.endpoint.health.group.readiness";
@@ -20,7 +20,7 @@ final class ReadinessGroup implements BeanFactoryPostProcessor {
     @Override
     public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
         ConfigurableEnvironment environment = beans.getBean(ConfigurableEnvironment.class);
-        // A group that names a missing indicator fails the start.
+        // Include only indicators that exist, since a group that names a missing one fails the startup.
         List<String> indicators = Stream.of("coracle", "coracleStore")
                 .filter(name -> beans.containsBean(name + "HealthIndicator"))
                 .toList();
@@ -31,7 +31,8 @@ final class ReadinessGroup implements BeanFactoryPostProcessor {
                         .isBound()) {
             return;
         }
-        // Unlike the built-in probe, a configured group would inherit the endpoint's details and statuses.
+        // Set the details and statuses explicitly. Unlike the built-in probe, a configured group would inherit the
+        // endpoint's.
         Map<String, Object> group = Map.of(
                 GROUP + ".include",
                 "readinessState," + String.join(",", indicators),

@@ -11,7 +11,10 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/** Reports requests to the application's {@link ObservationRegistry}, unless it has a {@link RequestObserver} of its own. */
+/**
+ * Auto-configuration that reports requests to the application's {@link ObservationRegistry}, unless it has its own
+ * {@link RequestObserver}.
+ */
 @AutoConfiguration
 @ConditionalOnClass(ObservationRegistry.class)
 @ConditionalOnMissingBean(RequestObserver.class)
@@ -21,7 +24,10 @@ class RequestObservationAutoConfiguration {
         return new LateObserver(registries);
     }
 
-    /** Asks for the registry when all beans exist: through its meters, it depends on the member that needs this observer. */
+    /**
+     * An observer that looks up the registry only when all beans exist. The registry depends on the member through its
+     * meters, and the member needs this observer.
+     */
     static final class LateObserver implements RequestObserver, SmartInitializingSingleton {
         private final ObjectProvider<ObservationRegistry> registries;
         private volatile @Nullable RequestObserver target;

@@ -16,7 +16,7 @@ import org.springframework.core.env.Environment;
 @AutoConfiguration
 @ConditionalOnClass(name = "dev.coracle.rocksdb.RocksDbResources")
 class RocksDbAutoConfiguration {
-    /** A post-processor runs before any bean can open a database. */
+    /** Applies the properties in a post-processor, which runs before any bean can open a database. */
     @Bean
     static BeanFactoryPostProcessor coracleRocksDbResources(Environment environment) {
         return beans -> {

@@ -24,7 +24,7 @@ final class ShardCounts {
     static Map<String, Integer> read(Environment environment, String prefix, String kindOfBean, List<String> types) {
         Binder binder = Binder.get(environment);
         Map<String, Integer> counts = new HashMap<>();
-        // The keys come in the order of their sources' precedence.
+        // The keys are ordered by the precedence of their property sources, so the first value wins.
         binder.bind(prefix, Bindable.mapOf(String.class, Integer.class))
                 .orElse(Map.of())
                 .forEach((key, count) -> counts.putIfAbsent(
@@ -32,7 +32,8 @@ final class ShardCounts {
                                 .orElseThrow(() -> new IllegalArgumentException(prefix + "." + key + ": " + count
                                         + " must name the type of " + kindOfBean + " bean, which is one of " + types)),
                         count));
-        // Spring finds a variable such as ..._ENTITY_SHARDS_ORDER_LINES only if it is asked for by name.
+        // Also look up each type by name, since only then does Spring find a variable such as
+        // ..._ENTITY_SHARDS_ORDER_LINES.
         for (String type : types) {
             if (similar(type, types).size() == 1) {
                 String key = type.toLowerCase(Locale.ROOT).replaceAll("[._]", "-");

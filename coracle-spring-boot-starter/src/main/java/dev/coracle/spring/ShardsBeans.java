@@ -31,7 +31,10 @@ record ShardsBeans(Environment environment) implements BeanFactoryPostProcessor 
         }
     }
 
-    /** Takes the type arguments from the only GroupType bean or the one named like the set, because types' names are not known yet. */
+    /**
+     * Returns the {@code Shards} type for a shard set. The type arguments come from the only {@code GroupType} bean, or
+     * the one named like the set, because the types' own names are not known this early.
+     */
     private static ResolvableType typeOf(String set, ConfigurableListableBeanFactory beans) {
         String[] names = beans.getBeanNamesForType(GroupType.class, true, false);
         for (String name : names) {
@@ -46,7 +49,7 @@ record ShardsBeans(Environment environment) implements BeanFactoryPostProcessor 
         return ResolvableType.forClass(Shards.class);
     }
 
-    /** The host's start has checked that the type exists. */
+    /** Returns the client of a shard set. The host's startup has already checked that its type exists. */
     private static Shards<?, ?> shards(String set, ConfigurableListableBeanFactory beans) {
         List<GroupType<?, ?, ?>> types = beans.getBeanProvider(GroupType.class).stream()
                 .<GroupType<?, ?, ?>>map(each -> each)

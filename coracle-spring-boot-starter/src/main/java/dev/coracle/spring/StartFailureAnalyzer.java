@@ -4,7 +4,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
-/** Has the application print why its member does not start instead of a stack trace, unless that tells more. */
+/**
+ * Reports a failed start of the member as a short message instead of a stack trace, unless the failure has a further
+ * cause.
+ */
 final class StartFailureAnalyzer extends AbstractFailureAnalyzer<MemberNotStartedException> {
     @Override
     protected @Nullable FailureAnalysis analyze(Throwable root, MemberNotStartedException failure) {

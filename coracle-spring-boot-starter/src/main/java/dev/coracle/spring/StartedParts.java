@@ -6,9 +6,10 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
 /**
- * What the starter has made of an application. Members, hosts and stores that the application declares itself do not count.
+ * Describes which components the starter has created. Members, hosts and stores that the application defines itself do
+ * not count.
  *
- * @param machine whether the state machine bean runs, in the member or on the host
+ * @param machine whether the state machine bean runs, either in the member or on the host
  */
 record StartedParts(boolean member, boolean host, boolean machine, boolean client, boolean store) {
     static StartedParts of(ConfigurableListableBeanFactory beans) {
@@ -27,7 +28,10 @@ record StartedParts(boolean member, boolean host, boolean machine, boolean clien
         return beans.getBeanNamesForType(type, true, false).length > 0;
     }
 
-    /** Whether a property says false. It is read as a text, since no value may fail a start that does not need it. */
+    /**
+     * Returns whether the {@code enabled} property under a prefix is false. It is read as a string, so that a malformed
+     * value cannot fail a startup that does not need it.
+     */
     static boolean isTurnedOff(String prefix, Environment environment) {
         return Binder.get(environment)
                 .bind(prefix + ".enabled", String.class)

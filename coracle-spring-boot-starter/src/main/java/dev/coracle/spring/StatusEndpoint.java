@@ -17,10 +17,11 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestHeader;
 
 /**
- * The status pages as the Actuator endpoint {@code coracle}, for Spring MVC and WebFlux. The store's page is below {@code
- * /store}, and also at the top if the application has no member of its own. Not final: aspects may proxy it.
+ * Serves the status pages as the Actuator endpoint {@code coracle}, for Spring MVC and WebFlux. The store's page is
+ * under {@code /store}, and also at the root if the application has no member of its own. The class is not final, so
+ * that aspects can proxy it.
  */
-@SuppressWarnings("removal") // Operations of a WebEndpoint get no headers, which the check for foreign forms needs.
+@SuppressWarnings("removal") // A WebEndpoint gets no headers, which the CSRF check needs.
 @RestControllerEndpoint(id = "coracle")
 class StatusEndpoint {
     private static final String STORE = "/{store:store}";
@@ -41,7 +42,7 @@ class StatusEndpoint {
     StatusEndpoint(@Nullable StatusPage ofApplication, @Nullable StorePage store, Environment environment) {
         this.ofApplication = ofApplication;
         this.store = store;
-        // Exposing "*" must not be enough to let visitors remove members or free locks.
+        // Require explicit access: exposing "*" must not be enough to let visitors remove members or release locks.
         readOnly = !"unrestricted".equalsIgnoreCase(environment.getProperty("management.endpoint.coracle.access"));
     }
 

@@ -25,7 +25,10 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 import org.springframework.http.ResponseEntity;
 
-/** Adds health, probes, metrics and the status page for a store, where the application has the libraries for that. */
+/**
+ * Auto-configuration for a store's health indicator, probes, metrics and status page, each if the necessary libraries
+ * are present.
+ */
 @AutoConfiguration(after = {StoreAutoConfiguration.class, RaftActuatorAutoConfiguration.class})
 @ConditionalOnClass(Store.class)
 @ConditionalOnSingleCandidate(Store.class)
@@ -60,7 +63,10 @@ class StoreActuatorAutoConfiguration {
                 availability, raft == null ? null : raft.stopped(), Group.STORE, environment, events);
     }
 
-    /** The status page, once the application exposes it. An application with its own member has the endpoint already. */
+    /**
+     * Configures the store's status page, if the application exposes the endpoint. An application with its own member
+     * already has that endpoint.
+     */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication
     @ConditionalOnClass(
@@ -97,7 +103,7 @@ class StoreActuatorAutoConfiguration {
         }
     }
 
-    /** Health for Spring Boot 3. */
+    /** Configures the health indicator for Spring Boot 3. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(HealthIndicator.class)
     @ConditionalOnEnabledHealthIndicator(INDICATOR)
@@ -109,7 +115,7 @@ class StoreActuatorAutoConfiguration {
         }
     }
 
-    /** Health for Spring Boot 4. */
+    /** Configures the health indicator for Spring Boot 4. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(org.springframework.boot.health.contributor.HealthIndicator.class)
     @org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator(INDICATOR)
@@ -121,7 +127,7 @@ class StoreActuatorAutoConfiguration {
         }
     }
 
-    /** Metrics of the store and of its member, which Spring Boot binds to the registry of the application. */
+    /** Configures the metrics of the store and its member, which Spring Boot binds to the application's registry. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(MeterBinder.class)
     static class Metrics {

@@ -25,11 +25,12 @@ import org.springframework.core.env.Environment;
 import org.springframework.scheduling.TaskScheduler;
 
 /**
- * Provides a {@code Store} from the properties below {@code coracle.store}: a member, or with {@code client.addresses} a
- * connection to members. With {@code coracle.host.enabled} and without an address, it is a group of the host. It opens before the beans that use it, and closes after them and after all executors and
- * schedulers.
+ * Auto-configuration that provides a {@code Store} bean from the {@code coracle.store.*} properties. It starts a
+ * member, or connects to remote members if {@code client.addresses} is set. With {@code coracle.host.enabled} and no
+ * address, the store is a group of the host. The store opens before the beans that use it, and closes after them and
+ * after all executors and schedulers.
  *
- * <p>A store's member is no bean, and takes none of the beans that configure the application's own member.
+ * <p>The store's member is not a bean, and does not use the beans that configure the application's own member.
  */
 @AutoConfiguration
 @Conditional(StoreRequested.class)
@@ -55,7 +56,7 @@ public class StoreAutoConfiguration {
             };
         }
 
-        // Members must run although nobody has used them yet.
+        // Never lazy: a member must run even if no bean uses it.
         @Bean(BEAN)
         @Lazy(false)
         Store coracleStore(
@@ -83,7 +84,7 @@ public class StoreAutoConfiguration {
                 RaftProperties.set(own.processName(), builder::processName);
                 RaftProperties.set(properties.requestTimeout(), builder::requestTimeout);
                 if (onHost) {
-                    // So that the host stops after the store has given up its locks.
+                    // Depend on the host, so that it stops only after the store has released its locks.
                     for (String name : beans.getBeanNamesForType(RaftHost.class)) {
                         beans.registerDependentBean(name, BEAN);
                     }
@@ -110,7 +111,10 @@ public class StoreAutoConfiguration {
         }
     }
 
-    /** An executor may wait for its tasks when it is destroyed. They still need their locks, and must release them. */
+    /**
+     * Makes Spring destroy a bean after all executors and schedulers. Those may wait for their tasks, which still need
+     * to hold and release their locks.
+     */
     static void closeAfterExecutors(String bean, ConfigurableListableBeanFactory beans) {
         for (Class<?> type : List.of(Executor.class, TaskScheduler.class)) {
             for (String name : beans.getBeanNamesForType(type, false, false)) {
@@ -119,7 +123,10 @@ public class StoreAutoConfiguration {
         }
     }
 
-    /** Otherwise an instance that is meant to be a member would run without being one. */
+    /**
+     * Fails the startup if a store is configured but its module is missing. Otherwise an instance that is meant to be a
+     * member would run without being one.
+     */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnMissingClass(StoreRequested.STORE_CLASS)
     static class WithoutTheModule {

@@ -8,11 +8,11 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
-/** Refuses properties of a store that contradict each other, or those of the application's own member. */
+/** Rejects store properties that contradict each other or those of the application's own member. */
 final class StoreCheck {
     private static final String ADDRESSES = Group.STORE.nameOf(RaftProperties.Client.ADDRESSES);
 
-    /** What a store on a host does not take from the host. */
+    /** The settings that a store on a host has of its own. It takes all others from the host. */
     private static final Set<String> OF_GROUP = Set.of(
             "enabled",
             "leaseTtl",
@@ -25,7 +25,9 @@ final class StoreCheck {
 
     private StoreCheck() {}
 
-    /** Refuses the settings that a store on a host would ignore. An ignored directory would look like lost data. */
+    /**
+     * Rejects the properties that a store on a host would ignore. An ignored data directory would look like lost data.
+     */
     static void runOnHost(Environment environment) {
         StoreRequested.given(environment)
                 .filter(setting -> !OF_GROUP.contains(setting))
@@ -40,9 +42,9 @@ final class StoreCheck {
     }
 
     /**
-     * Throws an {@link IllegalArgumentException} that names the property and the reason.
+     * Checks the store's properties, and throws an {@link IllegalArgumentException} that names an invalid one.
      *
-     * @param application the settings of the application's own member or client, if it has one
+     * @param application the properties of the application's own member or client, or null if it has none
      */
     static void run(RaftProperties store, @Nullable RaftProperties application) {
         String noEffects = "must not be given: a store's commands have no effects";
@@ -67,12 +69,15 @@ final class StoreCheck {
         }
     }
 
-    /** Warns if a test seems to expect {@code coracle.in-memory} to keep the store off its disk. */
+    /**
+     * Warns if {@code coracle.in-memory} is set but the store has a data directory, since that property does not apply
+     * to the store.
+     */
     static void warnOfDisk(RaftProperties store, Environment environment) {
         String ofApplication = Group.APPLICATION.nameOf("inMemory");
         String ofStore = Group.STORE.nameOf("inMemory");
         Binder binder = Binder.get(environment);
-        // As a text: without a state machine nothing else reads it, so no value may fail the start.
+        // Read it as a string, so that a malformed value cannot fail a startup that does not otherwise need it.
         if (store.dataDirectory() != null
                 && binder.bind(ofApplication, String.class).orElse("").matches("(?i)true|on|yes|1")
                 && !binder.bind(ofStore, String.class).isBound()) {
@@ -87,7 +92,10 @@ final class StoreCheck {
         }
     }
 
-    /** Other settings of members may come from a file that all instances share. */
+    /**
+     * Rejects the main member properties in a client. Other member properties are allowed, since they may come from a
+     * file that all instances share.
+     */
     private static void checkConnected(RaftProperties store) {
         String rule = "must not be given with " + ADDRESSES
                 + ": a process either is a member or connects to members; remove one of the two";

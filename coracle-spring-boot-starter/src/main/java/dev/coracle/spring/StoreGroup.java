@@ -3,12 +3,16 @@ package dev.coracle.spring;
 import dev.coracle.GroupType;
 import java.util.Optional;
 
-/** Gives the host the store's group. It names no type of {@code coracle-store}, which an application may lack. */
+/**
+ * Supplies the store's group type to the host. It refers to no class of {@code coracle-store}, which may not be on the
+ * class path.
+ */
 interface StoreGroup {
     /**
-     * The type, whose name is also the group's; empty if the store has an address of its own, or connects to other members.
+     * Returns the store's group type, whose name is also the group's. Empty if the store has its own address, or
+     * connects to remote members.
      *
-     * @throws IllegalArgumentException if a property breaks a rule
+     * @throws IllegalArgumentException if a property is invalid
      */
     Optional<GroupType<?, ?, ?>> type();
 }

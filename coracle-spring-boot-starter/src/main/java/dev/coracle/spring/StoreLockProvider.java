@@ -13,12 +13,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * ShedLock's {@code LockProvider} on a {@link Store}. A lock is the key {@code shedlock:name}, whose value begins with the
- * holder's host. It lasts for {@code lockAtMostFor} even if its process dies, and does not depend on the hosts' calendars.
- * A restart of members can prolong it by up to five minutes, plus the time that the restart takes.
+ * A ShedLock {@code LockProvider} that keeps its locks in a {@link Store}. A lock is the key {@code shedlock:name},
+ * whose value begins with the holder's host name. It is held for {@code lockAtMostFor} even if its process dies, and
+ * does not depend on the hosts' wall clocks. A restart of the store's members can extend it by up to five minutes, plus
+ * the duration of the restart.
  *
- * <p>If the store does not answer, locking throws a {@link LockException} and the task does not run. Unlocking throws
- * one too. In both cases the lock may stay taken for {@code lockAtMostFor}.
+ * <p>If the store does not respond, locking throws a {@link LockException} and the task does not run. Unlocking then
+ * also throws a {@code LockException}. In both cases the lock may stay held for {@code lockAtMostFor}.
  */
 public final class StoreLockProvider implements ExtensibleLockProvider, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StoreLockProvider.class);
@@ -29,7 +30,7 @@ public final class StoreLockProvider implements ExtensibleLockProvider, AutoClos
     private final Keys keys;
     private final LongSupplier nanoTime;
 
-    /** A provider for a store, which it does not close. */
+    /** Creates a provider that uses the given store. Closing the provider does not close the store. */
     public StoreLockProvider(Store store) {
         this(store.keys(), System::nanoTime);
     }
@@ -45,8 +46,9 @@ public final class StoreLockProvider implements ExtensibleLockProvider, AutoClos
     }
 
     /**
-     * Gives out no further lock, and waits up to five seconds for running tasks to release theirs, and then for releases that
-     * have begun. Call it before the store is closed. Spring does so for a bean, after it has shut down its schedulers.
+     * Stops granting locks, waits up to five seconds for running tasks to release theirs, and then waits for any
+     * releases in progress. Call this method before closing the store. For a bean, Spring does that after it has shut
+     * down its schedulers.
      */
     @Override
     public void close() {

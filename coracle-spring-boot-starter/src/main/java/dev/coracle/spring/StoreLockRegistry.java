@@ -7,25 +7,26 @@ import java.util.UUID;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /**
- * Spring Integration's {@link LockRegistry} with the locks of a {@link Store}. It keeps nothing for locks that are free, so
- * there is nothing to expire. Within {@code executeLocked}, {@code obtain(key).currentHold()} has the fencing token.
+ * A Spring Integration {@link LockRegistry} that uses the locks of a {@link Store}. It keeps no state for free locks,
+ * so nothing needs to be expired. Inside {@code executeLocked}, {@code obtain(key).currentHold()} provides the fencing
+ * token.
  *
- * <p>With Spring Integration 7, declare it as {@code LockRegistry<FencedLock>}. This class implements the interface without a
- * type argument, which version 6 would refuse.
+ * <p>With Spring Integration 7, declare the bean as {@code LockRegistry<FencedLock>}. This class implements the raw
+ * interface, because version 6 has no type parameter.
  */
 public final class StoreLockRegistry implements LockRegistry {
     private final Store store;
 
-    /** A registry for a store, which it does not close. */
+    /** Creates a registry that uses the given store, and never closes it. */
     public StoreLockRegistry(Store store) {
         this.store = Objects.requireNonNull(store, "store");
     }
 
     /**
-     * The {@linkplain Store#lock store's lock} whose name is the key as a text.
+     * Returns the {@linkplain Store#lock store's lock} whose name is the string form of the key.
      *
-     * @param lockKey a text, a number, a {@link UUID} or a constant of an enum
-     * @throws IllegalArgumentException if the key has another type, whose text might differ from process to process
+     * @param lockKey a string, a number, a {@link UUID} or an enum constant
+     * @throws IllegalArgumentException if the key has another type, whose string form might differ between processes
      */
     @Override
     public FencedLock obtain(Object lockKey) {

@@ -12,7 +12,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.integration.support.locks.LockRegistry;
 
-/** Offers the store's locks to the libraries that the application has, unless it has other locks for them. */
+/**
+ * Auto-configuration that provides the store's locks to Spring Integration and ShedLock, unless the application defines
+ * its own lock beans for them.
+ */
 @AutoConfiguration(after = StoreAutoConfiguration.class)
 @ConditionalOnClass(Store.class)
 @ConditionalOnSingleCandidate(Store.class)
@@ -36,7 +39,10 @@ class StoreLocksAutoConfiguration {
             return new StoreLockProvider(store);
         }
 
-        /** Schedulers interrupt their tasks first. Then each provider, the application's too, waits for the tasks' releases. */
+        /**
+         * Closes every {@link StoreLockProvider}, including the application's own, after the schedulers have
+         * interrupted their tasks, so that it can wait for their releases.
+         */
         @Bean
         static BeanPostProcessor coracleLockProviderOrder(ConfigurableListableBeanFactory beans) {
             return new BeanPostProcessor() {

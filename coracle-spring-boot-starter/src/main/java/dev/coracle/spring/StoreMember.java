@@ -5,13 +5,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the member of a store. As a bean of its own type, it would be taken for the application's member.
+ * Wraps the store's member. As a plain {@code Raft} bean, it would be mistaken for the application's member.
  *
- * @param raft null in a process that has connected, and for a host's replica, whose health is part of the host's
+ * @param raft the member; null in a client, and for a host's replica, whose health is part of the host's
  * @param hosted whether the store is a group of this process's host
  */
 record StoreMember(@Nullable Raft<?, ?, ?> raft, boolean hosted) {
-    /** A process without a member is up: neither its restart nor sending its requests elsewhere would mend the cluster. */
+    /**
+     * Returns the member's health. A process without a member is always up, since neither restarting it nor routing
+     * traffic away from it would repair the cluster.
+     */
     MemberHealth health() {
         return raft == null
                 ? new MemberHealth(true, Map.of("member", hosted ? "a group of the host" : "none"))

@@ -3,9 +3,11 @@ package dev.coracle.spring;
 import dev.coracle.metrics.StatusPage;
 import org.jspecify.annotations.Nullable;
 
-/** Has the status page of the store. It names no type of {@code coracle-store}, which an application may lack. */
+/**
+ * Supplies the store's status page. It refers to no class of {@code coracle-store}, which may not be on the class path.
+ */
 interface StorePage {
-    /** Returns the page of the member or its host; null in a process that has only connected. */
+    /** Returns the page of the store's member or its host, or null if this process is only a client. */
     @Nullable
     StatusPage current();
 }

@@ -7,10 +7,10 @@ import org.springframework.boot.context.properties.NestedConfigurationProperty;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * The settings that only a store has.
+ * The {@code coracle.store} properties that apply only to a store.
  *
- * @param leaseTtl After how long the locks of this process are free if it dies. From 100ms to a day, default 10s.
- * @param processName How this process is shown as the holder of locks. Default: its host and process id.
+ * @param leaseTtl Time after which the locks of this process are released if it dies. From 100ms to a day, default 10s.
+ * @param processName Name under which this process is shown as a lock holder. Default: its host name and process ID.
  */
 @ConfigurationProperties(StoreProperties.PREFIX)
 record StoreProperties(
@@ -18,9 +18,9 @@ record StoreProperties(
     static final String PREFIX = RaftProperties.PREFIX + ".store";
 
     /**
-     * Binds the settings of a member or a client a second time, below the store's prefix.
+     * Binds the properties of a member or a client a second time, under the store's prefix.
      *
-     * @param store A store with locks, elections, maps and counters.
+     * @param store Member or client of a store, which provides locks, elections, maps and counters.
      */
     @ConfigurationProperties(RaftProperties.PREFIX)
     record Shared(@NestedConfigurationProperty @DefaultValue RaftProperties store) {}

@@ -13,14 +13,18 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.ClassUtils;
 
-/** Matches if the properties ask for a store. Names below its prefix that are no settings belong to the application. */
+/**
+ * A condition that matches if any store property is set. Other names under the store's prefix are assumed to belong to
+ * the application.
+ */
 final class StoreRequested implements Condition {
     static final String STORE_CLASS = "dev.coracle.store.Store";
 
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
         Environment environment = context.getEnvironment();
-        // Without the module, only an address is clear enough a request to fail the start for.
+        // Without the module, consider only addresses: nothing else shows the intent clearly enough to fail the
+        // startup.
         Stream<String> settings = ClassUtils.isPresent(STORE_CLASS, context.getClassLoader())
                 ? settings()
                 : Stream.of("raftAddress", RaftProperties.Client.ADDRESSES);
@@ -30,14 +34,14 @@ final class StoreRequested implements Condition {
                         .orElse(true);
     }
 
-    /** Whether a property is a setting of the store, or a part of one. */
+    /** Returns whether a property is one of the store's settings, or is nested in one. */
     static boolean isSetting(ConfigurationPropertyName property) {
         return settings()
                 .map(StoreRequested::nameOf)
                 .anyMatch(setting -> setting.equals(property) || setting.isAncestorOf(property));
     }
 
-    /** The settings of the store that the properties give. */
+    /** Returns the names of the store's settings that are set in the environment. */
     static Stream<String> given(Environment environment) {
         return settings().filter(setting -> isGiven(nameOf(setting), environment));
     }

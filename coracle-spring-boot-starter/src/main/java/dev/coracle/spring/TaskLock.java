@@ -23,10 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The key of a ShedLock lock, for one run of a task.
+ * Acquires, extends and releases the key of a ShedLock lock for one run of a task.
  *
- * <p>A write whose outcome is unknown may be applied at any later time. The create revision keeps it from changing another
- * run's lock. The value ends in a number that rises with each write, which keeps it from undoing a later write of this run.
+ * <p>A write with an unknown outcome may be applied at any later time. A condition on the create revision prevents it
+ * from changing another run's lock. The value ends in a counter that rises with each write, which prevents it from
+ * undoing a later write of this run.
  */
 final class TaskLock {
     private static final Logger LOG = LoggerFactory.getLogger(StoreLockProvider.class);
@@ -77,7 +78,7 @@ final class TaskLock {
         }
     }
 
-    /** Tries once to free a lock that may have been taken for a task that does not run. */
+    /** Makes one attempt to release a lock that may have been acquired although its task will not run. */
     private void withdraw(ByteString value) {
         var unused = keys.txn(Op.when(Compare.value(span, value)).then(Op.delete(span)));
     }
@@ -109,7 +110,10 @@ final class TaskLock {
         }
     }
 
-    /** The lock from a confirmed write on. Its times count from the sending, since the store's begin later. */
+    /**
+     * A lock whose write the store has confirmed. Its durations count from when the write was sent, since the store
+     * starts counting later.
+     */
     private final class Held extends AbstractSimpleLock {
         private final long createRevision;
         private final long sentNanos;
@@ -120,7 +124,9 @@ final class TaskLock {
             this.sentNanos = sentNanos;
         }
 
-        /** Empty if the confirmation took so long that another process may have the lock by now. */
+        /**
+         * Returns this lock, or empty if the confirmation took so long that another process may hold the lock by now.
+         */
         Optional<SimpleLock> ifInTime() {
             if (isPositive(restOf(lockConfiguration.getLockAtMostFor()))) {
                 return Optional.of(this);
@@ -136,7 +142,8 @@ final class TaskLock {
         protected Optional<SimpleLock> doExtend(LockConfiguration times) {
             Duration atMostFor = atMostFor(times);
             long nowNanos = nanoTime.getAsLong();
-            // The store may keep the key a little longer, but ShedLock's contract is that a lock ends with its time.
+            // Check the time locally: the store may keep the key a little longer, but ShedLock's contract ends the lock
+            // on time.
             Optional<SimpleLock> extended = isPositive(restOf(lockConfiguration.getLockAtMostFor()))
                             && run("extend", keepFor(atMostFor)).succeeded()
                     ? new Held(times, createRevision, nowNanos).ifInTime()

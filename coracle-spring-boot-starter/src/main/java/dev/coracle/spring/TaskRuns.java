@@ -3,17 +3,19 @@ package dev.coracle.spring;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Counts the tasks that have a ShedLock lock, or are taking or releasing one, so that a shutdown can wait for them. */
+/**
+ * Counts the task runs that are acquiring, holding or releasing a ShedLock lock, so that a shutdown can wait for them.
+ */
 final class TaskRuns {
-    /** Guarded by this, like the fields below. */
+    /** The number of active runs. Guarded by {@code this}, like the fields below. */
     private long runs;
 
-    /** Those of the runs whose release has begun. The request timeout ends each. */
+    /** The number of runs that are releasing their lock. Each release ends within the request timeout. */
     private long releases;
 
     private boolean closed;
 
-    /** Counts a run, unless this is closed. */
+    /** Registers a new run and returns true, or returns false after {@link #close}. */
     synchronized boolean maybeBegin() {
         if (!closed) {
             runs++;
@@ -26,7 +28,7 @@ final class TaskRuns {
         notifyAll();
     }
 
-    /** Makes the request that releases a lock. */
+    /** Runs the request that releases a lock, and counts it while it is in progress. */
     void release(Runnable request) {
         synchronized (this) {
             releases++;
@@ -41,7 +43,10 @@ final class TaskRuns {
         }
     }
 
-    /** Admits no further run. Waits up to a time for the others, and then for the releases under way. Returns how many are left. */
+    /**
+     * Refuses new runs, waits up to the given time for the active ones, and then for the releases in progress. Returns
+     * the number of runs that remain.
+     */
     synchronized long close(Duration patience) throws InterruptedException {
         closed = true;
         long deadlineNanos = System.nanoTime() + patience.toNanos();

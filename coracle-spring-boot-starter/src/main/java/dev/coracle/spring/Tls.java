@@ -13,11 +13,11 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.ssl.SslManagerBundle;
 import org.springframework.util.ClassUtils;
 
-/** Mutual TLS with the certificates of an SSL bundle. */
+/** Configures mutual TLS from a Spring SSL bundle. */
 final class Tls {
     private Tls() {}
 
-    /** Gives a member the bundle that its properties name, if they name one. */
+    /** Configures TLS on a member's builder, if the properties name an SSL bundle. */
     static void secure(
             RaftBuilder<?, ?, ?> member, Group group, RaftProperties properties, Supplier<SslBundles> bundles) {
         RaftProperties.set(properties.sslBundle(), name -> {
@@ -26,7 +26,7 @@ final class Tls {
         });
     }
 
-    /** The same for a host. */
+    /** Configures TLS on a host's builder, if the properties name an SSL bundle. */
     static void secure(RaftHostBuilder host, RaftProperties properties, Supplier<SslBundles> bundles) {
         RaftProperties.set(properties.sslBundle(), name -> {
             TlsManagers tls = of(Group.APPLICATION, name, bundles.get());
@@ -34,14 +34,14 @@ final class Tls {
         });
     }
 
-    /** The same for a client of hosts. */
+    /** Configures TLS on a host client's builder, if the properties name an SSL bundle. */
     static void secure(HostClient.Builder client, RaftProperties properties, Supplier<SslBundles> bundles) {
         RaftProperties.set(
                 properties.sslBundle(),
                 name -> client.tls(of(Group.APPLICATION, name, bundles.get()).channel()));
     }
 
-    /** The same for a client. */
+    /** Configures TLS on a client's builder, if the properties name an SSL bundle. */
     static void secure(
             RaftClient.Builder<?, ?> client, Group group, RaftProperties properties, Supplier<SslBundles> bundles) {
         RaftProperties.set(
@@ -50,22 +50,22 @@ final class Tls {
     }
 
     /**
-     * The managers of a bundle, which follow its updates.
+     * Returns key and trust managers for a bundle, which are updated when the bundle is reloaded.
      *
-     * @throws IllegalArgumentException if the bundle lacks a part. Without a trust store of its own it would let in everybody
-     *     with a certificate of one of the authorities that the JVM trusts.
+     * @throws IllegalArgumentException if the bundle lacks a key store or a trust store. Without its own trust store,
+     *     it would accept any certificate from an authority that the JVM trusts.
      */
     private static TlsManagers of(Group group, String name, SslBundles bundles) {
         SslManagerBundle first = managers(group, name, bundles.getBundle(name));
         TlsManagers tls = TlsManagers.of(first.getKeyManagers(), first.getTrustManagers());
-        // Bundles never change before Spring Boot 3.2.
+        // Bundles can be reloaded only from Spring Boot 3.2 on.
         if (ClassUtils.hasMethod(SslBundles.class, "addBundleUpdateHandler", String.class, Consumer.class)) {
             bundles.addBundleUpdateHandler(name, bundle -> {
                 try {
                     SslManagerBundle next = managers(group, name, bundle);
                     tls.update(next.getKeyManagers(), next.getTrustManagers());
                 } catch (IllegalArgumentException | IllegalStateException e) {
-                    // Throwing would keep the update from the bundle's other users.
+                    // Only log the error, since throwing would keep the update from the bundle's other users.
                     LoggerFactory.getLogger(Tls.class)
                             .warn(
                                     "the update of SSL bundle {} is ignored; the previous certificates stay in use: {}",

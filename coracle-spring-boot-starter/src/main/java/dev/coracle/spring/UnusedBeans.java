@@ -17,12 +17,15 @@ import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.Environment;
 
-/** Finds the application's beans that are meant for the starter, and that nothing takes. */
+/** Finds the application's beans that are meant for the starter but are not used by anything. */
 record UnusedBeans(StartedParts parts, ConfigurableListableBeanFactory beans, Environment environment) {
     private static final String FOR_MACHINE = "it is for the state machine bean; a GroupType has a method instead";
     private static final String FOR_HOST = "the starter runs no host; set coracle.host.enabled";
 
-    /** A bean that one of these has injected is taken to be passed on by the application. */
+    /**
+     * If a bean of one of these types depends on a bean, the application is assumed to pass that bean to Coracle
+     * itself.
+     */
     private static final List<Class<?>> USERS = List.of(
             Raft.class,
             RaftHost.class,
@@ -101,7 +104,10 @@ record UnusedBeans(StartedParts parts, ConfigurableListableBeanFactory beans, En
                         && beans.getBeanDefinition(name).isPrimary());
     }
 
-    /** A client's types are known only where it is injected, which may be later. */
+    /**
+     * Returns whether a bean may match a command or result type. With a client this is assumed, since its types are
+     * known only where it is injected.
+     */
     private boolean fitsCommands(String name) {
         return parts.client() || (parts.machine() && new Codecs(beans, machine()).takes(name));
     }

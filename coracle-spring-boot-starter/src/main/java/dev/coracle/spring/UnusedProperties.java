@@ -13,12 +13,12 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.core.env.Environment;
 
-/** Finds the properties that are given but have no effect, except those of a part that is turned off. */
+/** Finds the properties that are set but have no effect, except those of a component that is explicitly disabled. */
 record UnusedProperties(StartedParts parts, ConfigurableListableBeanFactory beans, Environment environment) {
     private static final Set<String> OF_CLIENT = Set.of(
             "client", "ssl", "clusterName", "applicationName", "requestTimeout", "maxEntryBytes", "maxPendingBytes");
 
-    /** What {@link HostSettings#ofApplication} gives to the state machine bean alone. */
+    /** The settings that {@link HostSettings#ofApplication} applies only to the state machine bean. */
     private static final Set<String> OF_MACHINE = Set.of(
             "applicationName",
             "snapshotEntries",
@@ -30,7 +30,7 @@ record UnusedProperties(StartedParts parts, ConfigurableListableBeanFactory bean
             "maxEffectBytes",
             "acceptCodecShape");
 
-    /** One warning for each reason. */
+    /** Returns one warning per reason, each listing the affected properties. */
     List<String> warnings() {
         Map<String, List<String>> byReason = new LinkedHashMap<>();
         if (!StartedParts.isTurnedOff(RaftProperties.PREFIX, environment)) {
@@ -49,7 +49,11 @@ record UnusedProperties(StartedParts parts, ConfigurableListableBeanFactory bean
                 .toList();
     }
 
-    /** @param reasons gives the end of a setting's warning, or nothing if it has an effect */
+    /**
+     * Adds the ineffective properties under a prefix to {@code byReason}.
+     *
+     * @param reasons returns the end of the warning for a setting, or the empty string if the setting has an effect
+     */
     private void collect(
             String prefix, Class<?> settings, UnaryOperator<String> reasons, Map<String, List<String>> byReason) {
         for (RecordComponent setting : settings.getRecordComponents()) {
@@ -102,7 +106,7 @@ record UnusedProperties(StartedParts parts, ConfigurableListableBeanFactory bean
 
     private String ofHost(String setting) {
         if (!parts.host()) {
-            // With a RaftHost bean of the application, that property still adds the health and the metrics.
+            // Do not warn about "enabled": with the application's own RaftHost bean, it still adds health and metrics.
             return setting.equals("enabled")
                     ? ""
                     : ": the starter runs no host. That needs coracle.host.enabled, and no RaftHost bean";

@@ -8,7 +8,10 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
-/** Warns of properties and beans without an effect. They fail no start, since released applications have them. */
+/**
+ * Logs warnings for properties and beans that have no effect. They do not fail the startup, since existing applications
+ * may have them.
+ */
 @AutoConfiguration
 class UnusedSettingsAutoConfiguration {
     @Bean

@@ -1,7 +1,7 @@
 /**
- * A member of a Raft cluster in a Spring Boot application: a bean that is a {@link dev.coracle.StateMachine} and the
- * properties below {@code coracle.} are enough for a bean of type {@link dev.coracle.Raft}. Those below {@code
- * coracle.store.} are enough for a {@link dev.coracle.store.Store}.
+ * Spring Boot auto-configuration for Coracle. A {@link dev.coracle.StateMachine} bean and the {@code coracle.*}
+ * properties are enough to get a {@link dev.coracle.Raft} bean. The {@code coracle.store.*} properties are enough to
+ * get a {@link dev.coracle.store.Store} bean.
  */
 @NullMarked
 package dev.coracle.spring;
