@@ -1,4 +1,4 @@
-/** What a member is doing, for monitoring systems. */
+/** Metrics, health endpoints and a status page for Coracle's members and hosts. */
 module dev.coracle.metrics {
     requires transitive dev.coracle;
     requires transitive micrometer.core;

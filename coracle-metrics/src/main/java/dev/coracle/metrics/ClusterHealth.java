@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Judges a cluster and each of its members by the reports that one member has collected. */
+/** Assesses the health of a cluster and of each member, from the reports that one member has collected. */
 final class ClusterHealth {
     record Verdict(Severity severity, String headline, String detail, List<String> problems) {}
 
-    /** The state of one member; {@code works} says whether the cluster can rely on it. */
+    /** The condition of one member or group. {@code works} is whether the cluster can rely on it. */
     record Condition(Severity severity, String text, boolean works) {}
 
     private final List<MemberReport> reports;
@@ -30,14 +30,17 @@ final class ClusterHealth {
     ClusterHealth(List<MemberReport> reports, boolean ofHosts) {
         this.ofHosts = ofHosts;
         this.reports = reports;
-        // Each move has a replica that awaits its vote. GroupHealth knows when that is a fault.
+        // Ignore replicas that await promotion, which every move has. GroupHealth decides when that is a fault.
         this.problems = MemberReport.problems(reports).stream()
                 .filter(problem -> !(Phrase.REPLICA.isIn(problem) && Phrase.AWAITS_VOTE.isIn(problem)))
                 .toList();
         this.leader = findLeader(reports);
     }
 
-    /** The leader of the highest term, unless it denies that it leads. */
+    /**
+     * Returns the report of the leader in the highest term, or null if there is none or it reports that it does not
+     * lead.
+     */
     private static @Nullable MemberReport findLeader(List<MemberReport> reports) {
         long id = reports.stream()
                 .filter(report -> report.leader() != 0)
@@ -55,7 +58,7 @@ final class ClusterHealth {
         int majority = voters / 2 + 1;
         int running = countVoters(MemberReport::isRunning);
         if (!reachesMajority()) {
-            // A minority knows nothing about the cluster as a whole, so only the problems of members are listed.
+            // List only the members' own problems, since a minority knows nothing about the cluster as a whole.
             return new Verdict(
                     Severity.CRITICAL,
                     "No majority in reach",
@@ -79,7 +82,7 @@ final class ClusterHealth {
         if (working < majority) {
             return critical("Too few working voters", detail + " Requests may fail.");
         }
-        // The leader also knows about joint configurations, and about voters that store too slowly.
+        // Prefer the leader's figure if it is lower, since it also accounts for joint configurations and slow voters.
         int byLeader = leader.vitals().toleratedFailures();
         int spare = byLeader < 0 ? working - majority : Math.min(working - majority, byLeader);
         String survives = survives(spare);
@@ -111,7 +114,7 @@ final class ClusterHealth {
                 .count();
     }
 
-    /** The role according to all reports; the collecting member may not know the newest leader. */
+    /** Returns a member's role according to all reports. The collecting member may not know the newest leader. */
     Member.Role role(MemberReport report) {
         if (report.equals(leader)) {
             return Member.Role.LEADER;
@@ -147,7 +150,7 @@ final class ClusterHealth {
                 : new Condition(Severity.WARNING, "Needs attention", true);
     }
 
-    /** Whether the collecting member or the leader gets no answer from a member. */
+    /** Returns whether a member does not respond to the collecting member or to the leader. */
     boolean isSilent(MemberReport report) {
         return !report.isRunning()
                 || (leader != null

@@ -9,13 +9,17 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Formats the status page's data. Ids and terms are strings, because JavaScript's numbers have too few bits. */
+/**
+ * Formats the status page's data as JSON. IDs and terms are strings, because JavaScript's numbers cannot hold 64 bits.
+ */
 final class ClusterJson {
     private ClusterJson() {}
 
     /**
-     * @param store the figures of the store, as JSON
-     * @param hosts null unless the member is a host
+     * Returns the status page's data as a JSON object.
+     *
+     * @param store the store's figures, as JSON
+     * @param hosts the health of the hosts' groups, or null if the member is not a host
      */
     static String of(
             String cluster,
@@ -93,7 +97,7 @@ final class ClusterJson {
         return quoted(value.name().toLowerCase(Locale.ROOT));
     }
 
-    /** A text as a string of JSON (RFC 8259 §7). */
+    /** Returns a string as a JSON string literal (RFC 8259 §7). */
     static String quoted(String text) {
         StringBuilder quoted = new StringBuilder("\"");
         for (int i = 0; i < text.length(); i++) {

@@ -17,11 +17,17 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
-/** The meters of pending effects: of a single member, or over the groups of one type on a host. All members report the same. */
+/**
+ * The meters for pending effects, of a single member or summed over a host's groups of one type. All members report the
+ * same values.
+ */
 final class EffectMeters {
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** An application may make up names of topics, and each would be a time series. */
+    /**
+     * The maximum number of topics with meters, since an application may generate topic names, and each is a time
+     * series.
+     */
     private static final int MAX_TOPICS = 100;
 
     private final Supplier<List<EffectsStatus>> groups;
@@ -111,7 +117,7 @@ final class EffectMeters {
                         .orElse(0));
     }
 
-    /** A topic's meters appear when its events are first seen waiting. */
+    /** Registers a topic's meters. Called when its events are first seen pending. */
     private void bindTopic(String topic) {
         Predicate<EffectsStatus.Backlog> events = backlog ->
                 backlog.kind() == EffectsStatus.Kind.EVENTS && backlog.name().equals(topic);

@@ -11,9 +11,12 @@ import jdk.jfr.Name;
 import jdk.jfr.StackTrace;
 import jdk.jfr.Timespan;
 
-/** Writes events for the JDK's Flight Recorder. Apart from the others, as there are runtimes without its classes. */
+/**
+ * Emits events for the JDK's Flight Recorder. This is a separate class because some runtimes lack the {@code jdk.jfr}
+ * module.
+ */
 final class FlightRecorder {
-    /** Lasts from the loss of a leader, if that was noticed, to the next one. */
+    /** An event that lasts from the loss of a leader, if this member noticed it, until the next leader is known. */
     @Name("dev.coracle.Election")
     @Label("Election")
     @Description("The time without a leader, as this member has seen it")
@@ -24,7 +27,7 @@ final class FlightRecorder {
         String leader = "";
     }
 
-    /** A sync of the log that delayed the cluster. */
+    /** An event for a slow sync of the log. */
     @Name("dev.coracle.SlowSync")
     @Label("Slow Sync")
     @Description("A sync of the log that took 100 ms or longer, during which this member acknowledged nothing")
@@ -40,7 +43,7 @@ final class FlightRecorder {
         long written;
     }
 
-    /** Commands that delayed those behind them. */
+    /** An event for a batch of commands that was slow to apply. */
     @Name("dev.coracle.SlowApply")
     @Label("Slow Apply")
     @Description("Commands for which the state machine took 100 ms or longer, while others and reads waited")
@@ -58,7 +61,7 @@ final class FlightRecorder {
         String group = "";
     }
 
-    /** The one under way, or the next. The listeners' thread's. */
+    /** The event for the current or the next election. Used only on the listener thread. */
     private Election election = new Election();
 
     void leaderChanged(Optional<Member> leader) {

@@ -10,7 +10,7 @@ import dev.coracle.PlacementStatus;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Formats the status page's grid of groups by hosts. A number that is not known is -1. */
+/** Formats the status page's grid of groups and hosts as JSON. Unknown numbers are -1. */
 final class GridJson {
     private GridJson() {}
 

@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Judges one hosted group by what its replicas say. */
+/** Assesses the health of one hosted group from the status of its replicas. */
 final class GroupHealth {
-    /** What a host's replica does for its group. */
+    /** The state of one replica, as the status page shows it. */
     enum Replica {
         LEADER,
         FOLLOWER,
@@ -29,10 +29,10 @@ final class GroupHealth {
     final String name;
     final PlacementStatus.@Nullable Move move;
 
-    /** By the ids of the hosts. */
+    /** The state of each replica, by host ID. */
     final Map<Long, Replica> replicas = new TreeMap<>();
 
-    /** The status of the leader, or else of the most advanced replica; null if none has answered. */
+    /** The status of the leader, or otherwise of the most advanced replica. Null if no replica has responded. */
     final @Nullable GroupStatus best;
 
     private final Map<Long, GroupStatus> answers;
@@ -40,9 +40,11 @@ final class GroupHealth {
     private final int wanted;
 
     /**
-     * @param answers by the ids of the hosts
-     * @param answering the hosts that have answered, also those without a replica
-     * @param placed null if the placement is late
+     * Assesses one group.
+     *
+     * @param answers the replicas' statuses, by host ID
+     * @param answering the hosts that responded, including those without a replica
+     * @param placed the group's placement, or null if that is not available in time
      */
     GroupHealth(
             String name,
@@ -96,20 +98,23 @@ final class GroupHealth {
         return status.warnings().stream().anyMatch(text -> Phrase.HANGS.isIn(text) || Phrase.DISK_FULL.begins(text));
     }
 
-    /** Whether it was created. A declared group may wait for other hosts to get its type. */
+    /**
+     * Returns whether the group has been created. A declared group may still be waiting for other hosts to get its
+     * type.
+     */
     boolean exists() {
         return answers.isEmpty() || answers.values().stream().anyMatch(status -> status.clusterId() != 0);
     }
 
-    /** How many more of its hosts may fail. */
+    /** Returns how many more of the group's hosts can fail without stopping it. */
     int spare() {
         int spare = countVoters(Replica.LEADER, Replica.FOLLOWER) - majority();
-        // The leader also knows about joint configurations, and about voters that store too slowly.
+        // Prefer the leader's figure if it is lower, since it also accounts for joint configurations and slow voters.
         return Math.max(
                 0, best == null || best.toleratedFailures() < 0 ? spare : Math.min(spare, best.toleratedFailures()));
     }
 
-    /** Whether it serves, and one more failure would stop it although it is meant to survive one. */
+    /** Returns whether the group is serving, but one more failure would stop it although it is meant to survive one. */
     boolean isAtRisk() {
         return outage() == null && spare() == 0 && voters.size() > 2;
     }
@@ -141,7 +146,11 @@ final class GroupHealth {
         return stalls(Objects.requireNonNull(answers.get(leader()))) ? "Its leader is failing" : null;
     }
 
-    /** @param alone whether there is only one host, so that further replicas are not missed */
+    /**
+     * Returns the group's condition for the status page.
+     *
+     * @param alone whether the cluster has only one host, in which case missing replicas are not a problem
+     */
     ClusterHealth.Condition condition(boolean alone) {
         if (!exists()) {
             return new ClusterHealth.Condition(Severity.WARNING, "Not created yet", false);
@@ -169,7 +178,7 @@ final class GroupHealth {
         return notes().isEmpty() ? null : "Needs attention";
     }
 
-    /** What the replicas complain of. That the two ends of a move are not ready is normal. */
+    /** Returns the replicas' problems and warnings, except the normal ones of a move's source and target. */
     List<String> notes() {
         List<String> notes = new ArrayList<>();
         answers.forEach((host, status) -> {
@@ -179,7 +188,7 @@ final class GroupHealth {
                                     ? status.unreadyReason()
                                     : String.join(". ", status.warnings()));
             boolean inTransit = move != null && !voters.contains(host) && status.state() != GroupStatus.State.STOPPED;
-            // A short move may be missing from the placement.
+            // Also recognize a move by its warning, since a short one may be missing from the placement.
             boolean arrives = wanted > 0 && status.warnings().size() == 1 && Phrase.AWAITS_VOTE.isIn(text);
             if (!text.isEmpty() && !inTransit && !arrives) {
                 notes.add("node " + host + ": " + text);

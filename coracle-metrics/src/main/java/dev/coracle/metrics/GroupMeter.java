@@ -4,17 +4,17 @@ import dev.coracle.RaftStatus;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 
-/** A meter that a single member has for its group, and a host for each type of groups. */
+/** The definition of a meter that a single member reports for its group, and a host for each group type. */
 record GroupMeter(Kind kind, String name, String description, ToDoubleFunction<RaftStatus> value) {
-    /** What a value means, which decides how those of several groups are combined. */
+    /** The kind of a meter, which determines how the values of several groups are combined. */
     enum Kind {
-        /** A counter that begins at 0 when a replica starts. */
+        /** A counter that restarts at 0 when a replica starts. */
         EVENTS,
-        /** A counter that may fall back while a restarted replica replays its log. */
+        /** A log index, which may temporarily decrease while a restarted replica replays its log. */
         INDEX,
-        /** A gauge that is summed. */
+        /** A gauge whose values are summed. */
         AMOUNT,
-        /** A gauge of which the greatest value counts. */
+        /** A gauge whose maximum is reported. */
         AGE
     }
 

@@ -10,7 +10,7 @@ import dev.coracle.HostStatus;
 import dev.coracle.PlacementStatus;
 import org.jspecify.annotations.Nullable;
 
-/** Formats a host's own groups and the moves, for the status page's data. */
+/** Formats a host's own groups and the replica moves as JSON, for the status page. */
 final class GroupsJson {
     private static final int WORST = 50;
 
@@ -40,7 +40,7 @@ final class GroupsJson {
                 + ",\"problem\":" + quoted(group.problem().orElse("")) + "}";
     }
 
-    /** Null as JSON unless some group has a number of replicas. */
+    /** Formats the placement as JSON, or returns the JSON {@code null} if no group has a replica count. */
     static String placement(@Nullable PlacementStatus status) {
         if (status == null || !isUsed(status)) {
             return "null";

@@ -16,16 +16,21 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Judges a cluster of hosts by all its groups. The hosts' own majority matters only for changes of the groups. */
+/**
+ * Assesses the health of a cluster of hosts from all its groups. A majority of the hosts matters only for changing the
+ * groups.
+ */
 final class HostsHealth {
     final HostStatus own;
     final @Nullable PlacementStatus placement;
     final List<GroupHealth> groups = new ArrayList<>();
 
     /**
-     * @param names those of all groups
-     * @param all the hosts that have answered
-     * @param placement null if it is late
+     * Assesses all groups.
+     *
+     * @param names the names of all groups
+     * @param all the statuses of the hosts that responded
+     * @param placement the placement, or null if that is not available in time
      */
     HostsHealth(Set<String> names, HostStatus own, List<HostStatus> all, @Nullable PlacementStatus placement) {
         this.own = own;

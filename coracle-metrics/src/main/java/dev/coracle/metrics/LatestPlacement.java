@@ -10,9 +10,12 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Asks a host for the placement, one request at a time, and keeps the answer for callers that cannot wait for the next. Thread-safe. */
+/**
+ * Requests the placement from a host, one request at a time, and caches the result for callers that cannot wait.
+ * Thread-safe.
+ */
 final class LatestPlacement {
-    /** An answer is not used for longer, so that nobody takes it for the present. */
+    /** The maximum age of a cached result, so that stale data is not shown as current. */
     private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(3);
 
     private final Supplier<CompletableFuture<PlacementStatus>> source;
@@ -30,7 +33,10 @@ final class LatestPlacement {
         this.nanoTime = nanoTime;
     }
 
-    /** Completes when {@link #get} has a new answer, or without one after some time. Never fails. */
+    /**
+     * Requests a new result. The future completes with true when {@link #get} has it, or with false after a failure or
+     * the timeout.
+     */
     synchronized CompletableFuture<Boolean> refresh(long patienceNanos) {
         if (pending.isDone()) {
             pending = source.get().thenAccept(this::keep).handle((done, failure) -> failure == null);
@@ -51,7 +57,10 @@ final class LatestPlacement {
         answeredNanos = nanoTime.getAsLong();
     }
 
-    /** Leaves out the hosts of groups that run everywhere, since they change with the members. */
+    /**
+     * Returns the hosts of each group. The list is empty for groups that run on every host, since those change with the
+     * membership.
+     */
     private static Map<String, List<Long>> hostsOf(PlacementStatus status) {
         Map<String, List<Long>> hosts = new TreeMap<>();
         status.groups().forEach(group -> hosts.put(group.name(), group.replicas() == 0 ? List.of() : group.hosts()));

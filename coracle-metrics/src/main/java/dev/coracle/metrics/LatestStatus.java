@@ -7,11 +7,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** What a member says of itself, asked once for all meters that are read together. Waits for the member's loop alone. */
+/**
+ * Briefly caches a member's status, so that all meters of one scrape share one request. The request waits only for the
+ * member's event loop.
+ */
 final class LatestStatus {
     private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** A loop that takes longer hangs, or its process does. */
+    /** How long to wait for the status. If it takes longer, the event loop or the process is assumed to hang. */
     static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Monitored member;
@@ -23,7 +26,7 @@ final class LatestStatus {
         this.member = member;
     }
 
-    /** The member's status; null if the member has stopped or does not answer within a second. */
+    /** Returns the member's status, or null if the member has stopped or does not respond within a second. */
     synchronized @Nullable RaftStatus get() {
         if (System.nanoTime() - askedNanos >= FRESH_NANOS) {
             latest = await(member.status().get(), PATIENCE_NANOS);
@@ -33,18 +36,21 @@ final class LatestStatus {
         return member.hasStopped() ? null : latest;
     }
 
-    /** The current status, or the last known one if there is none now: counters must not go back. */
+    /** Returns the current status, or otherwise the last known one, so that counters never decrease. */
     synchronized @Nullable RaftStatus getLastKnown() {
         get();
         return lastKnown;
     }
 
-    /** How many committed entries the member has not applied, as far as its leader has told. */
+    /**
+     * Returns the number of committed entries that the member has not applied, based on the leader's last known commit
+     * index.
+     */
     static long lag(RaftStatus status) {
         return Math.max(0, status.activity().leaderCommit() - status.applied());
     }
 
-    /** Null if the answer is a failure, or late. */
+    /** Waits for a future's result. Returns null if it fails or times out. */
     static <T> @Nullable T await(Future<T> answer, long nanos) {
         try {
             return answer.get(nanos, TimeUnit.NANOSECONDS);

@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Records an event when a member joins, leaves, falls silent or returns. A leader notices silence by itself; other members
- * learn it from the reports that their status page collects. Thread-safe.
+ * Records a status page event when a member joins, leaves, stops responding or returns. A leader notices unresponsive
+ * members itself; other members learn of them from the reports that their status page collects. Thread-safe.
  */
 final class MemberEvents {
     private static final long REPLAY_POLL_MILLIS = 200;
@@ -28,7 +28,10 @@ final class MemberEvents {
         this.history = history;
     }
 
-    /** A member that restarts applies old changes of members again, which are no events. */
+    /**
+     * Starts recording after the member has replayed its log, so that old membership changes are not reported as
+     * events.
+     */
     synchronized void beginAfterReplay(Monitored member) {
         if (!awaitsReplay) {
             awaitsReplay = true;
@@ -47,7 +50,7 @@ final class MemberEvents {
         });
     }
 
-    /** From now on, changes of these members are events. */
+    /** Starts recording membership changes, relative to the given members. */
     synchronized void begin(List<Member> members) {
         membersChanged(members);
         begun = true;
@@ -66,7 +69,10 @@ final class MemberEvents {
         return changes;
     }
 
-    /** Collecting reports can take seconds, so they are ignored if {@link #changes} has risen meanwhile. */
+    /**
+     * Records which members respond according to the reports. Collecting them can take seconds, so they are ignored if
+     * {@link #changes} has increased meanwhile.
+     */
     synchronized void reported(List<MemberReport> reports, long changesBefore) {
         if (changes == changesBefore) {
             ClusterHealth health = new ClusterHealth(reports);

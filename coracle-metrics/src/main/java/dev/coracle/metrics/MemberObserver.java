@@ -13,9 +13,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hears how long a member takes for its work and who leads, and passes that on: to {@link RaftMetrics}, and to the JDK's
- * Flight Recorder, whose events are {@code dev.coracle.Election}, {@code dev.coracle.SlowSync} and {@code
- * dev.coracle.SlowApply}. The last two are for what took 100 ms or longer. One observer serves one member or one host:
+ * Receives a member's timings and leader changes, and passes them to {@link RaftMetrics}, the {@link StatusPage} and
+ * the JDK's Flight Recorder. The recorded events are {@code dev.coracle.Election}, and for operations that take 100 ms
+ * or longer, {@code dev.coracle.SlowSync} and {@code dev.coracle.SlowApply}. Use one observer for each member or host,
+ * and register it as both storage observer and listener:
  *
  * <pre>{@code
  * MemberObserver observer = new MemberObserver();
@@ -26,17 +27,17 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class MemberObserver implements StorageObserver, RaftListener {
-    /** From when on a sync or an apply is slow: clients notice it then. */
+    /** The duration at which a sync or an apply counts as slow, because clients notice it. */
     static final long SLOW_NANOS = 100_000_000;
 
     private static final String LEADS = " leads";
     private static final String NO_LEADER = "no leader is known";
 
-    /** Null on a runtime that was built without the module. */
+    /** The Flight Recorder events, or null if the runtime lacks the {@code jdk.jfr} module. */
     private final @Nullable FlightRecorder recorder =
             ModuleLayer.boot().findModule("jdk.jfr").isPresent() ? new FlightRecorder() : null;
 
-    /** What {@link StatusPage} shows. */
+    /** The recent load and events, which {@link StatusPage} shows. */
     final RecentHistory history = new RecentHistory();
 
     final MemberEvents memberEvents = new MemberEvents(history);
@@ -48,24 +49,29 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     private final Map<Long, AtomicLong> unsentSnapshots = new ConcurrentHashMap<>();
     private final Map<Long, AtomicLong> receivedSnapshots = new ConcurrentHashMap<>();
 
-    /** On a host, all replicas report here. The low 32 bits of their peers' ids are the ids of the hosts. */
+    /**
+     * Whether this observer serves a host. All its replicas then report here, and the low 32 bits of a peer's ID are
+     * its host's ID.
+     */
     private volatile boolean onHost;
 
-    /** Guarded by this. */
+    /** The cached placement of {@link #host}. Guarded by {@code this}. */
     private @Nullable LatestPlacement placement;
 
     private @Nullable RaftHost host;
 
-    /** An observer for a member that is about to start. */
+    /** Creates an observer, to be passed to the builder of one member or host. */
     public MemberObserver() {}
 
     void observeHost() {
         onHost = true;
-        // Who leads the list of groups says nothing about the groups.
+        // Drop the root group's leader changes, which say nothing about the host's other groups.
         history.forget(event -> event.text().endsWith(LEADS) || event.text().equals(NO_LEADER));
     }
 
-    /** The page and the meters share it, so that each move is one event. */
+    /**
+     * Returns the host's cached placement. The status page and the meters share it, so that each move is recorded once.
+     */
     synchronized LatestPlacement placementOf(RaftHost observed) {
         if (placement == null || !observed.equals(host)) {
             host = observed;
@@ -78,7 +84,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
         return onHost ? peer & 0xFFFF_FFFFL : peer;
     }
 
-    /** From now on, these get what is heard of the member. */
+    /** Starts passing the member's measurements to the given meters. */
     synchronized void add(WorkMeters work, PeerMeters peers, Monitored member) {
         workMeters.add(work);
         peerMeters.add(peers);
@@ -86,23 +92,23 @@ public final class MemberObserver implements StorageObserver, RaftListener {
         memberEvents.beginAfterReplay(member);
     }
 
-    /** Ends what {@link #add} has begun for a member's peers. */
+    /** Stops updating the given peer meters, and removes them from their registry. */
     synchronized void remove(PeerMeters peers) {
         peerMeters.remove(peers);
         peers.show(List.of());
     }
 
-    /** How many snapshots were stored at a member to which this one has sent them. */
+    /** Returns the number of snapshots that were sent successfully to a member. */
     long sentSnapshots(long to) {
         return count(sentSnapshots, to);
     }
 
-    /** How many snapshots did not reach a member. */
+    /** Returns the number of failed snapshot transfers to a member. */
     long unsentSnapshots(long to) {
         return count(unsentSnapshots, to);
     }
 
-    /** How many snapshots came from a member. */
+    /** Returns the number of snapshots received from a member. */
     long receivedSnapshots(long from) {
         return count(receivedSnapshots, from);
     }
@@ -196,7 +202,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
 
     @Override
     public void onPeerSilent(long peer, boolean silent) {
-        // A silent replica says nothing about its host.
+        // Ignore this on a host, since one unresponsive replica says nothing about its host.
         if (!onHost) {
             memberEvents.observed(peer, silent);
         }

@@ -14,7 +14,7 @@ import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** What monitoring asks of a single member, and of a host as a member of the cluster of hosts. */
+/** A common monitoring view of a single member and of a host, which is treated as a member of the cluster of hosts. */
 record Monitored(
         LongSupplier id,
         Supplier<String> clusterName,

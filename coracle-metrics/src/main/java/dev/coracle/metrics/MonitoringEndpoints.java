@@ -8,19 +8,19 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * What monitoring systems and orchestrators ask of a member by HTTP, for any web server: the application hands over the path
- * of a {@code GET} request, and sends what {@link #get} returns.
- *
+ * HTTP endpoints for monitoring systems and orchestrators, independent of any web server. The application passes the
+ * path of a {@code GET} request to {@link #get}, and sends the response that it returns.
  * <table>
  * <caption>Paths</caption>
- * <tr><th>path</th><th>answer</th></tr>
- * <tr><td>{@value #METRICS}</td><td>all metrics of the registry in Prometheus' text format</td></tr>
- * <tr><td>{@value #LIVE}</td><td>200 until the member has stopped, then 503: the process should be started again</td></tr>
- * <tr><td>{@value #READY}</td><td>200 while the member is {@linkplain RaftStatus#isReady ready}, otherwise 503: requests
- *     should go to other members</td></tr>
+ * <tr><th>Path</th><th>Response</th></tr>
+ * <tr><td>{@value #METRICS}</td><td>all metrics of the registry, in Prometheus' text format</td></tr>
+ * <tr><td>{@value #LIVE}</td><td>200 until the member has stopped, then 503: the process should be restarted</td></tr>
+ * <tr><td>{@value #READY}</td><td>200 while the member is {@linkplain RaftStatus#isReady ready}, otherwise 503:
+ * requests should go to other members</td></tr>
  * </table>
  *
- * <p>An answer takes the same time whatever the state machine holds and does. It takes a second at most, when the member hangs.
+ * <p>The response time does not depend on the state machine's size or activity. If the member hangs, it is at most a
+ * second.
  *
  * <pre>{@code
  * PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -28,29 +28,32 @@ import java.util.function.Supplier;
  * }</pre>
  */
 public final class MonitoringEndpoints {
-    /** The path of the metrics. */
+    /** The path of the Prometheus metrics. */
     public static final String METRICS = "/metrics";
 
-    /** The path that tells whether the member runs. */
+    /** The path of the liveness probe, which reports whether the member is running. */
     public static final String LIVE = "/health/live";
 
-    /** The path that tells whether the member can serve requests. */
+    /** The path of the readiness probe, which reports whether the member can serve requests. */
     public static final String READY = "/health/ready";
 
-    /** All paths. */
+    /** All paths that {@link #get} serves. */
     public static final List<String> PATHS = List.of(METRICS, LIVE, READY);
 
-    /** A usual value for {@code maxLag}, in entries. It counts only where it is passed to the constructor. */
+    /**
+     * A suggested value for the constructor's {@code maxLag}, in log entries. It applies only if it is passed
+     * explicitly.
+     */
     public static final long DEFAULT_MAX_LAG = 10_000;
 
     private static final String TEXT = "text/plain; charset=utf-8";
 
     /**
-     * An answer to an HTTP request.
+     * An HTTP response.
      *
-     * @param status HTTP's number for what happened
-     * @param contentType the value of the header {@code Content-Type}
-     * @param body text, to be sent as UTF-8
+     * @param status the HTTP status code
+     * @param contentType the value of the {@code Content-Type} header
+     * @param body the body, to be sent as UTF-8
      */
     public record Response(int status, String contentType, String body) {}
 
@@ -60,19 +63,20 @@ public final class MonitoringEndpoints {
     private final LatestStatus status;
 
     /**
-     * Endpoints whose readiness is that of {@link RaftStatus#isReady}.
+     * Creates endpoints for a member, which is ready when {@link RaftStatus#isReady} is true.
      *
-     * @param metrics gives all metrics in Prometheus' text format, version 0.0.4
+     * @param metrics supplies all metrics in Prometheus' text format, version 0.0.4
      */
     public MonitoringEndpoints(Raft<?, ?, ?> raft, Supplier<String> metrics) {
         this(raft, metrics, Long.MAX_VALUE);
     }
 
     /**
-     * Endpoints of a member that is also not ready while it is more than a given number of entries behind.
+     * Creates endpoints for a member, which is ready when {@link RaftStatus#isReady} is true and it lags by at most
+     * {@code maxLag} entries.
      *
-     * @param metrics gives all metrics in Prometheus' text format, version 0.0.4
-     * @param maxLag how many committed entries a member that is ready may not have applied yet; not negative
+     * @param metrics supplies all metrics in Prometheus' text format, version 0.0.4
+     * @param maxLag the maximum number of committed but unapplied entries on a ready member
      * @throws IllegalArgumentException if {@code maxLag} is negative
      */
     public MonitoringEndpoints(Raft<?, ?, ?> raft, Supplier<String> metrics, long maxLag) {
@@ -80,10 +84,11 @@ public final class MonitoringEndpoints {
     }
 
     /**
-     * Endpoints of a host, which is ready as {@link RaftHost#memberStatus} says: after a start, when its replicas have caught up and
-     * vote. A stopped replica changes neither probe, because the other groups still serve.
+     * Creates endpoints for a host, whose readiness is that of {@link RaftHost#memberStatus}: after a start, it is
+     * ready once its replicas have caught up and vote. A replica that stops later affects neither probe, because the
+     * other groups still serve.
      *
-     * @param metrics gives all metrics in Prometheus' text format, version 0.0.4
+     * @param metrics supplies all metrics in Prometheus' text format, version 0.0.4
      */
     public MonitoringEndpoints(RaftHost host, Supplier<String> metrics) {
         this(Monitored.of(Objects.requireNonNull(host, "host")), metrics, Long.MAX_VALUE);
@@ -99,7 +104,10 @@ public final class MonitoringEndpoints {
         this.status = new LatestStatus(member);
     }
 
-    /** Answers a {@code GET} request; with 404 if {@code path} is none of {@link #PATHS}. Any thread may call. */
+    /**
+     * Returns the response to a {@code GET} request, which has status 404 if {@code path} is not one of {@link #PATHS}.
+     * Thread-safe.
+     */
     public Response get(String path) {
         return switch (path) {
             case METRICS -> new Response(200, "text/plain; version=0.0.4; charset=utf-8", metrics.get());
@@ -123,7 +131,7 @@ public final class MonitoringEndpoints {
         if (now == null) {
             return member.hasStopped() ? live() : text(503, "the member does not take part yet, or hangs");
         }
-        // A host whose groups serve needs no leader of the hosts.
+        // Check readiness too: a host whose groups serve is ready even if the root group has no leader.
         if (now.leader() == 0 && !now.isReady()) {
             return text(503, "the member knows no leader");
         }

@@ -6,12 +6,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A check that keeps pages of other sites from changing something through a visitor's browser (cross-site request forgery).
+ * Protects the status page's actions against cross-site request forgery (CSRF).
  *
- * <p>{@code Sec-Fetch-Site} decides if it is present. Browsers omit it for plain HTTP hosts, so there {@code Origin} must match
- * {@code Host} or {@code X-Forwarded-Host}. Behind a proxy that passes on neither, a script sends the header {@code
- * Coracle-Request} with any value; scripts of other sites can do that only if the server allows it by CORS. Requests without
- * {@code Sec-Fetch-Site} and {@code Origin}, such as curl's, pass.
+ * <p>If the {@code Sec-Fetch-Site} header is present, it decides. Browsers omit it over plain HTTP, and then
+ * {@code Origin} must match {@code Host} or {@code X-Forwarded-Host}. Behind a proxy that forwards neither, a script
+ * can send the header {@code Coracle-Request} with any value, which scripts of other sites can do only if the server
+ * allows it by CORS. Requests with neither {@code Sec-Fetch-Site} nor {@code Origin}, such as those of curl, are
+ * allowed.
  */
 public final class OriginGuard {
     private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS");
@@ -20,9 +21,10 @@ public final class OriginGuard {
     private OriginGuard() {}
 
     /**
-     * Why a request must be refused with status 403, as plain text; empty if it may be served.
+     * Checks a request. Returns the plain-text reason if it must be refused with status 403, or empty if it may be
+     * served.
      *
-     * @param headers returns the request's header of a name, or null
+     * @param headers returns the value of the request header with the given name, or null
      */
     public static Optional<String> refusal(String method, Function<String, @Nullable String> headers) {
         if (SAFE_METHODS.contains(method)) {
@@ -44,12 +46,15 @@ public final class OriginGuard {
                 + "\". A reverse proxy should pass on the browser's host and port in Host or X-Forwarded-Host");
     }
 
-    /** Accepts both schemes, because a proxy may have terminated TLS. */
+    /**
+     * Returns whether an origin matches a host header. Accepts both HTTP and HTTPS, because a proxy may have terminated
+     * TLS.
+     */
     private static boolean matches(String origin, @Nullable String hosts) {
         if (hosts == null) {
             return false;
         }
-        // Each further proxy appends to the list.
+        // Use the first host, since each further proxy appends to the list.
         String host = hosts.split(",", 2)[0].strip();
         return origin.equalsIgnoreCase("http://" + host.replaceFirst(":80$", ""))
                 || origin.equalsIgnoreCase("https://" + host.replaceFirst(":443$", ""));

@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 
 /**
- * What a member knows of each of the others, in one registry. Snapshots are counted by gauges: etcd's names for them have no
- * {@code _total}, which Prometheus' library gives each counter.
+ * The meters that a member reports for each of its peers, in one registry. Snapshots are counted with gauges, because
+ * etcd's names for them lack the {@code _total} suffix that the Prometheus library adds to counters.
  */
 final class PeerMeters {
     private record Link(Timer roundTrips, Counter failures) {}
@@ -71,7 +71,7 @@ final class PeerMeters {
         return MultiGauge.builder(name).description(description).tags(tags).register(registry);
     }
 
-    /** From now on, the others are those of {@code members}. */
+    /** Updates the meters so that there is one set for each of the given members, except this one. */
     void show(List<Member> members) {
         List<Long> others =
                 members.stream().map(Member::id).filter(other -> other != id).toList();
@@ -139,7 +139,7 @@ final class PeerMeters {
         if (now != null) {
             for (Status.PeerProgress progress : now.progress()) {
                 if (progress.id() == member) {
-                    // A follower's disk may be faster than the leader's.
+                    // Clamp at 0, because a follower's disk may be faster than the leader's.
                     return Math.max(0, now.lastIndex() - progress.match());
                 }
             }

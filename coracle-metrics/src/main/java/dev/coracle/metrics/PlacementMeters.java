@@ -18,12 +18,15 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The meters of the placement. Only the leader of the hosts asks and reports, so their sum is the cluster's. Thread-safe. */
+/**
+ * The meters for replica placement. Only the root group's leader reports nonzero values, so their sum over all hosts is
+ * the cluster's value. Thread-safe.
+ */
 final class PlacementMeters {
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long STALLED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** How far a move has come. */
+    /** A move and the number of bytes that it has transferred. */
     private record Stage(PlacementStatus.Move move, long bytes) {}
 
     private final BooleanSupplier leads;
@@ -80,7 +83,8 @@ final class PlacementMeters {
         if (nanoTime.getAsLong() - sampledNanos >= FRESH_NANOS) {
             sample = null;
             if (leads.getAsBoolean()) {
-                // A frozen host makes every answer late. The one for the previous scrape serves then.
+                // If the response is late, as it always is while some host is frozen, use the one from the previous
+                // scrape.
                 LatestStatus.await(placement.refresh(LatestStatus.PATIENCE_NANOS), LatestStatus.PATIENCE_NANOS);
                 sample = placement.get();
             }

@@ -22,9 +22,10 @@ import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Metrics of a member or a host. Those that etcd has, too, have its names, such as {@code
- * etcd_server_has_leader} and {@code etcd_disk_wal_fsync_duration_seconds}. The others begin with {@code coracle}. Each one's
- * description says what an operator learns from it. What happened before {@link #bindTo} is not in the times.
+ * Micrometer metrics for a member or a host. Metrics that also exist in etcd have etcd's names, such as
+ * {@code etcd_server_has_leader} and {@code etcd_disk_wal_fsync_duration_seconds}. The others begin with
+ * {@code coracle}. Each metric's description explains how to interpret it. Timers include only what happens after
+ * {@link #bindTo}.
  *
  * <pre>{@code
  * new RaftMetrics(raft, observer).bindTo(registry);
@@ -39,19 +40,19 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
     private final Registrations registrations = new Registrations();
 
     /**
-     * Metrics without tags, for a process with one member.
+     * Creates metrics without tags, for a process with one member.
      *
-     * @param observer the one that {@code raft} was built with
+     * @param observer the observer that was passed to the member's builder
      */
     public RaftMetrics(Raft<?, ?, ?> raft, MemberObserver observer) {
         this(raft, observer, List.of());
     }
 
     /**
-     * Metrics that can be told from those of other members in the same registry.
+     * Creates metrics with tags that distinguish them from those of other members in the same registry.
      *
-     * @param observer the one that {@code raft} was built with
-     * @param tags for all meters, the same keys for each member
+     * @param observer the observer that was passed to the member's builder
+     * @param tags the tags for all meters; all members must use the same tag keys
      */
     public RaftMetrics(Raft<?, ?, ?> raft, MemberObserver observer, Iterable<Tag> tags) {
         this.member = Monitored.of(raft);
@@ -66,20 +67,22 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
     }
 
     /**
-     * Metrics of a host. Those of logs and elections are summed for each type of groups, with the tag {@code type}, and gauges count
-     * the groups by their state. The others describe the host as a member of the cluster of hosts.
+     * Creates metrics for a host. Log and election metrics are summed per group type, with the tag {@code type}, and
+     * gauges count the groups in each state. The other metrics describe the host as a member of the cluster of hosts.
      *
-     * @param observer the one that {@code host} was built with
+     * @param observer the observer that was passed to the host's builder
      */
     public RaftMetrics(RaftHost host, MemberObserver observer) {
         this(host, observer, List.of());
     }
 
     /**
-     * Metrics of a host that can be told from those of other hosts or members in the same registry.
+     * Creates metrics for a host, with tags that distinguish them from those of other hosts or members in the same
+     * registry.
      *
-     * @param observer the one that {@code host} was built with
-     * @param tags for all meters; where a meter has a type, it replaces the value of a tag {@code type}
+     * @param observer the observer that was passed to the host's builder
+     * @param tags the tags for all meters; on per-type meters, the group type replaces the value of any {@code type}
+     *     tag
      */
     public RaftMetrics(RaftHost host, MemberObserver observer, Iterable<Tag> tags) {
         this.member = Monitored.of(host);
@@ -131,7 +134,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
         registrations.add(() -> observer.remove(peers));
     }
 
-    /** The meters of a single member. */
+    /** Registers the meters that only a single member has, as opposed to a host. */
     private void bindGroup(Raft<?, ?, ?> raft, MeterRegistry registry) {
         for (GroupMeter meter : GroupMeter.ALL) {
             if (meter.isCounter()) {
@@ -147,7 +150,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
                 Double.NaN,
                 registry);
         for (RaftException.Kind kind : RaftException.Kind.values()) {
-            // Queries alone fail like that.
+            // Skip APPLICATION, which only queries fail with.
             if (kind != RaftException.Kind.APPLICATION) {
                 counter(
                         "etcd.server.proposals.failed",
@@ -244,7 +247,11 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
                         .register(registry));
     }
 
-    /** @param otherwise the value when the member has stopped, or does not answer */
+    /**
+     * Registers a gauge whose value comes from the member's status.
+     *
+     * @param otherwise the value to report if the member has stopped or does not respond
+     */
     private void gauge(
             String name,
             String description,
@@ -265,7 +272,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
 
     private void counter(
             String name, String description, ToDoubleFunction<RaftStatus> value, MeterRegistry registry, Tag... more) {
-        // The registry holds what it asks by a weak reference alone, but the function by a strong one.
+        // Capture the status in the function, since the registry holds only a weak reference to it otherwise.
         LatestStatus held = status;
         registrations.add(
                 registry,
@@ -279,8 +286,8 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
     }
 
     /**
-     * Takes the member's meters out of the registries, so that those of another one can take their place: a registry keeps the
-     * first meter of a name. Times stay, as they are of the whole process.
+     * Removes the member's meters from all registries, so that another member can register its own; a registry keeps
+     * the first meter with a given name. Timers stay registered, since they cover the whole process.
      */
     @Override
     public void close() {

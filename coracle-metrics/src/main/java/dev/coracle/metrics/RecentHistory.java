@@ -10,19 +10,22 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/** What a member did in the last minutes, second by second, and the last events. Any thread may call. */
+/**
+ * Records a member's load for each second of the last five minutes, and its most recent events, for the status page.
+ * Thread-safe.
+ */
 final class RecentHistory {
     static final int SECONDS = 300;
     private static final int MOST_EVENTS = 50;
 
-    /** Something that happened. */
+    /** An event that the status page lists. */
     record Event(Instant time, Severity severity, String text) {}
 
     /**
-     * The last {@link #SECONDS} seconds, the oldest first; the present one is left out.
+     * The load in the last {@link #SECONDS} seconds, oldest first, without the current second.
      *
-     * @param entries how many entries were applied in each
-     * @param commitMicros how long the slowest commit of each took; 0 without a commit
+     * @param entries the number of entries applied in each second
+     * @param commitMicros the duration of the slowest commit in each second, or 0 if there was none
      */
     record Load(long[] entries, long[] commitMicros) {}
 
@@ -30,14 +33,16 @@ final class RecentHistory {
     private final long[] commitMicros = new long[SECONDS + 1];
     private final Deque<Event> events = new ArrayDeque<>();
 
-    /** The second to which the arrays have been cleared. */
+    /** The latest second whose slot in the ring buffers has been cleared. */
     private long present = second();
 
     private static long second() {
         return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime());
     }
 
-    /** The place of the present second, after the seconds in which nothing happened were cleared. */
+    /**
+     * Returns the ring buffer index of the current second, after clearing the slots of any seconds that have passed.
+     */
     private int place() {
         long now = second();
         if (now - present > SECONDS) {
@@ -69,7 +74,8 @@ final class RecentHistory {
 
     synchronized void happened(Severity severity, String text) {
         if (events.size() == MOST_EVENTS) {
-            // A slow disk or many moves must not push the deaths and returns of members out of the list.
+            // Evict minor events first, so that a slow disk or many moves cannot displace member failures and
+            // recoveries.
             List<Event> minor = events.stream()
                     .filter(event -> event.severity() == Severity.WARNING || event.severity() == Severity.INFO)
                     .toList();
@@ -83,7 +89,7 @@ final class RecentHistory {
         events.removeIf(unwanted);
     }
 
-    /** The last events, the newest first. */
+    /** Returns the most recent events, newest first. */
     synchronized List<Event> events() {
         return new ArrayList<>(events);
     }

@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** What a binder has registered, so that it can be removed again. Thread-safe. */
+/** Remembers the meters that a binder has registered, so that they can be removed again. Thread-safe. */
 final class Registrations {
     private final List<Runnable> removals = new CopyOnWriteArrayList<>();
 

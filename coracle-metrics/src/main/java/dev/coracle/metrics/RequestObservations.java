@@ -33,7 +33,10 @@ public final class RequestObservations implements RequestObserver {
     private final ObservationRegistry registry;
     private final Set<String> warnings = ConcurrentHashMap.newKeySet();
 
-    /** One thread keeps the reports in order. {@link #onStart} bounds the queue, so that every started observation stops. */
+    /**
+     * A single thread, which keeps the reports in order. The queue is limited in {@link #onStart}, so that every
+     * started observation is also stopped.
+     */
     private final ThreadPoolExecutor reporter =
             new ThreadPoolExecutor(0, 1, 5, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
                 Thread thread = new Thread(null, task, "coracle-observations", 0, false);

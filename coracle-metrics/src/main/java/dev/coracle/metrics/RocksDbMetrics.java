@@ -10,7 +10,10 @@ import io.micrometer.core.instrument.binder.MeterBinder;
  * Requires {@code coracle-rocksdb}, which {@code coracle-entities} includes.
  */
 public final class RocksDbMetrics implements MeterBinder {
-    /** Called by reflection, so that this module does not require a library that is not a named module. */
+    /**
+     * The {@code RocksDbResources} class. It is called by reflection, so that this module does not require a library
+     * that is not a named module.
+     */
     private final Class<?> resources;
 
     /**

@@ -1,6 +1,6 @@
 package dev.coracle.metrics;
 
-/** How good or bad something on the status page is. */
+/** The severity of a condition or an event on the status page. */
 enum Severity {
     INFO,
     OK,

@@ -23,31 +23,32 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A web page that tells whether a cluster is healthy, for any web server. It shows a verdict, the state of each member, and
- * the recent load and events of the member that serves it. Its buttons transfer leadership, take snapshots, and promote, demote
- * and remove members. The application passes these requests, below any prefix, to {@link #answer}:
- *
+ * A web page that shows whether a cluster is healthy, independent of any web server. It shows an overall verdict, the
+ * state of each member, and the recent load and events of the member that serves it. Its buttons transfer leadership,
+ * take snapshots, and promote, demote and remove members. The application mounts it under any prefix, and passes these
+ * requests to {@link #answer}:
  * <table>
  * <caption>Requests</caption>
- * <tr><th>request</th><th>answer</th></tr>
- * <tr><td>{@code GET} {@value #PAGE}</td><td>the page, which loads nothing from elsewhere</td></tr>
- * <tr><td>{@code GET} {@value #DATA}</td><td>what the page shows, as JSON; later versions may add fields</td></tr>
- * <tr><td>{@code POST /cluster/{id}/{action}}</td><td>200 when the action is done: {@code transfer}, {@code snapshot}, {@code
- *     promote}, {@code demote}, {@code remove}</td></tr>
+ * <tr><th>Request</th><th>Response</th></tr>
+ * <tr><td>{@code GET} {@value #PAGE}</td><td>the page, which loads no external resources</td></tr>
+ * <tr><td>{@code GET} {@value #DATA}</td><td>the page's data as JSON; later versions may add fields</td></tr>
+ * <tr><td>{@code POST /cluster/{id}/{action}}</td><td>200 when the action is done: {@code transfer}, {@code snapshot},
+ * {@code promote}, {@code demote} or {@code remove}</td></tr>
  * </table>
  *
- * <p>The page of a host also shows all groups. Its actions are {@code drain}, {@code remove} and {@code POST /cluster/{id}/balance} with the
- * host's own id, and {@code GET /groups/{name}} gives one group as JSON.
+ * <p>A host's page also shows all groups. Its actions are {@code drain}, {@code remove}, and {@code balance} with the
+ * host's own ID. {@code GET /groups/{name}} returns one group as JSON.
  *
- * <p>{@link StoreStatusPage} makes the page of a store, which also shows its locks.
+ * <p>{@link StoreStatusPage} creates the page for a store, which also shows its locks.
  *
- * <p>The page authenticates nobody: who may see it may act. Serve it where the port of the members would be served.
+ * <p>The page has no authentication: anyone who can reach it can use its actions. Restrict access to it as you would to
+ * the members' Raft port.
  */
 public final class StatusPage {
-    /** The path of the page. */
+    /** The path of the HTML page. */
     public static final String PAGE = "/";
 
-    /** The path of the data. */
+    /** The path of the page's JSON data. */
     public static final String DATA = "/cluster.json";
 
     private static final String GROUPS = "/groups/";
@@ -55,7 +56,7 @@ public final class StatusPage {
     private static final String HTML = "text/html; charset=utf-8";
     private static final Pattern ACTION = Pattern.compile("/cluster/(\\d{1,20})/([a-z]+)");
 
-    /** The placement waits for a majority of the hosts, and the page must not. */
+    /** How long the page waits for the placement, which itself waits for a majority of the hosts. */
     private static final long PLACEMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
 
     private static final String DOCUMENT = resource("status-page.html")
@@ -77,15 +78,19 @@ public final class StatusPage {
     private final @Nullable PageSection store;
     private final boolean readOnly;
 
-    /** @param observer the one that {@code raft} was built with */
+    /**
+     * Creates the status page of a member.
+     *
+     * @param observer the observer that was passed to the member's builder
+     */
     public StatusPage(Raft<?, ?, ?> raft, MemberObserver observer) {
         this(raft, observer, null, false);
     }
 
     /**
-     * The page of a host: all hosts, and all groups.
+     * Creates the status page of a host, which shows all hosts and all groups.
      *
-     * @param observer the one that {@code host} was built with
+     * @param observer the observer that was passed to the host's builder
      */
     public StatusPage(RaftHost host, MemberObserver observer) {
         this(host, observer, null);
@@ -127,16 +132,17 @@ public final class StatusPage {
         }
     }
 
-    /** The same page without buttons. It refuses all actions with status 403. */
+    /** Returns a read-only copy of this page, which has no buttons and refuses all actions with status 403. */
     public StatusPage readOnly() {
         return new StatusPage(member, actions, host, observer, store, true);
     }
 
     /**
-     * Answers a request. Actions must pass the {@link OriginGuard}.
+     * Handles a request, and returns a future for the response. An action that fails the {@link OriginGuard} check gets
+     * status 403.
      *
-     * @param path the part of the path below the place where the page is mounted
-     * @param headers returns the request's header of a name, or null
+     * @param path the request path, relative to where the page is mounted
+     * @param headers returns the value of the request header with the given name, or null
      */
     public CompletableFuture<Response> answer(String method, String path, Function<String, @Nullable String> headers) {
         Optional<String> refusal = OriginGuard.refusal(method, headers);
@@ -150,7 +156,9 @@ public final class StatusPage {
         };
     }
 
-    /** Answers a {@code GET} request. */
+    /**
+     * Handles a {@code GET} request, and returns a future for the response, which has status 404 for an unknown path.
+     */
     public CompletableFuture<Response> get(String path) {
         if (path.equals(PAGE)) {
             return CompletableFuture.completedFuture(new Response(200, HTML, DOCUMENT));
@@ -196,7 +204,7 @@ public final class StatusPage {
         LatestPlacement placement = observer.placementOf(own);
         Set<String> names = new HashSet<>(own.groups().keySet());
         return own.statusOfAll().thenCombine(placement.refresh(PLACEMENT_NANOS), (all, inTime) -> {
-            // No replica has answered for a group that was created or deleted meanwhile.
+            // Leave out groups that were created or deleted meanwhile, for which no replica has responded.
             names.retainAll(own.groups().keySet());
             HostStatus status = all.stream()
                     .filter(each -> each.id() == own.id())
@@ -222,10 +230,11 @@ public final class StatusPage {
     }
 
     /**
-     * Answers a {@code POST} request.
+     * Handles a {@code POST} request, and returns a future for the response.
      *
-     * @param fetchSite the request's header {@code Sec-Fetch-Site}, or null
-     * @deprecated Browsers do not send that header to plain HTTP hosts, so pages of other sites can act there. Use {@link #answer}.
+     * @param fetchSite the value of the request's {@code Sec-Fetch-Site} header, or null
+     * @deprecated Browsers do not send that header over plain HTTP, which leaves the page open to cross-site requests.
+     *     Use {@link #answer}.
      */
     @Deprecated
     @SuppressWarnings("InlineMeSuggester") // Callers must pass all headers instead.
@@ -243,7 +252,7 @@ public final class StatusPage {
             try {
                 done = actions.start(matcher.group(2), Long.parseUnsignedLong(matcher.group(1)));
             } catch (NumberFormatException e) {
-                // No id has more than 64 bits.
+                // The ID exceeds 64 bits, so respond with 404.
             }
         }
         return done == null

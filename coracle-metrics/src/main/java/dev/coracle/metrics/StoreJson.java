@@ -12,7 +12,10 @@ import dev.coracle.store.StoreStatus;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Formats the status page's data on a store. Tokens and leases are strings, because JavaScript's numbers have too few bits. */
+/**
+ * Formats the status page's data about a store as JSON. Tokens and leases are strings, because JavaScript's numbers
+ * cannot hold 64 bits.
+ */
 final class StoreJson {
     private static final int WAITERS_PER_LOCK = 10;
 

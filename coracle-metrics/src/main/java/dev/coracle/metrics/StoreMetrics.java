@@ -15,10 +15,11 @@ import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 
 /**
- * Metrics of a {@link Store}: what this process holds and waits for, and on a member also the store's size. Their names begin
- * with {@code coracle_store}, and reading them asks nobody. The application must depend on {@code coracle-store} itself.
+ * Micrometer metrics for a {@link Store}: the locks that this process holds and waits for, and on a member also the
+ * store's size. Their names begin with {@code coracle_store}, and reading them sends no requests. The application must
+ * declare its own dependency on {@code coracle-store}.
  *
- * <p>{@link RaftMetrics} measures the store's {@linkplain Store#member member}.
+ * <p>Use {@link RaftMetrics} for the store's {@linkplain Store#member member}.
  *
  * <pre>{@code
  * new StoreMetrics(store).bindTo(registry);
@@ -29,15 +30,15 @@ public final class StoreMetrics implements MeterBinder, AutoCloseable {
     private final Tags tags;
     private final Registrations registrations = new Registrations();
 
-    /** Metrics without tags, for a process with one store. */
+    /** Creates metrics without tags, for a process with one store. */
     public StoreMetrics(Store store) {
         this(store, List.of());
     }
 
     /**
-     * Metrics that can be told from those of other stores in the same registry.
+     * Creates metrics with tags that distinguish them from those of other stores in the same registry.
      *
-     * @param tags for all meters, the same keys for each store
+     * @param tags the tags for all meters; all stores must use the same tag keys
      */
     public StoreMetrics(Store store, Iterable<Tag> tags) {
         this.store = store;
@@ -56,7 +57,7 @@ public final class StoreMetrics implements MeterBinder, AutoCloseable {
                 "Attempts of this process that wait for a lock or an election.",
                 () -> store.activity().waiters(),
                 registry);
-        // The registry refers to the store weakly, but to the function strongly.
+        // Capture the store in the function, since the registry holds only a weak reference to it otherwise.
         registrations.add(
                 registry,
                 FunctionCounter.builder("coracle.store.lost.holds", store, unused ->
@@ -66,7 +67,7 @@ public final class StoreMetrics implements MeterBinder, AutoCloseable {
                                         + " Another process may have had the lock while this one still worked.")
                         .tags(tags)
                         .register(registry));
-        // A host's replica may start later, but its store always has a capacity.
+        // Also check the capacity, which a store on a host has even before its replica starts.
         if (store.member().isPresent() || store.capacity().isPresent()) {
             bindSize(registry);
             bindCapacity(registry);
@@ -146,7 +147,7 @@ public final class StoreMetrics implements MeterBinder, AutoCloseable {
         return status == null || hasStopped() ? Double.NaN : (double) value.applyAsLong(status);
     }
 
-    /** A member that has stopped does not know the size any more. */
+    /** Returns whether the member is absent or has stopped, so that the store's size is unknown. */
     private boolean hasStopped() {
         return store.member().map(member -> member.stopped().isDone()).orElse(true);
     }
@@ -157,7 +158,7 @@ public final class StoreMetrics implements MeterBinder, AutoCloseable {
                 Gauge.builder(name, value).description(description).tags(tags).register(registry));
     }
 
-    /** Takes the store's meters out of the registries, so that those of another one can take their place. */
+    /** Removes the store's meters from all registries, so that another store can register its own. */
     @Override
     public void close() {
         registrations.removeAll();

@@ -12,7 +12,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the requests that {@link StoreStatusPage} lists. */
+/** Handles the status page's requests about a store and its locks, as listed in {@link StoreStatusPage}. */
 final class StoreSection implements PageSection {
     private static final int LOCKS_PER_PAGE = 20;
 

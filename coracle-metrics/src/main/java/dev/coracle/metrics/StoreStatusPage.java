@@ -5,33 +5,34 @@ import dev.coracle.RaftHost;
 import dev.coracle.store.Store;
 
 /**
- * Makes the {@link StatusPage} of a store's member. It also shows the store's size against its limits, and who holds and who
- * waits for each lock, and has a button that frees a lock. The application must depend on {@code coracle-store} itself.
+ * Creates the {@link StatusPage} for a store's member. That page also shows the store's size relative to its limits,
+ * and each lock's holders and waiters, and has a button that forcibly releases a lock. The application must declare its
+ * own dependency on {@code coracle-store}.
  *
- * <p>The page answers these further requests. Texts in paths are UTF-8 in base64url, and leases are hexadecimal.
- *
+ * <p>The page handles the following additional requests. Names and prefixes in paths are UTF-8 in base64url, and lease
+ * IDs are hexadecimal.
  * <table>
  * <caption>Requests</caption>
- * <tr><th>request</th><th>answer</th></tr>
- * <tr><td>{@code GET} {@value #LOCKS}</td><td>the first locks, as JSON; later versions may add fields</td></tr>
- * <tr><td>{@code GET /locks/list/{prefix}~{cursor}}</td><td>the locks whose names have a prefix; the cursor is empty, or the
- *     field {@code next} of an earlier answer</td></tr>
- * <tr><td>{@code POST /locks/free/{name}~{token}}</td><td>200 when the lock is freed; 409 if nobody holds it with that
- *     token</td></tr>
- * <tr><td>{@code POST /locks/revoke/{lease}}</td><td>200 when the lease has ended</td></tr>
+ * <tr><th>Request</th><th>Response</th></tr>
+ * <tr><td>{@code GET} {@value #LOCKS}</td><td>the first page of locks as JSON; later versions may add fields</td></tr>
+ * <tr><td>{@code GET /locks/list/{prefix}~{cursor}}</td><td>the locks whose names have the prefix; the cursor is empty,
+ * or the {@code next} field of an earlier response</td></tr>
+ * <tr><td>{@code POST /locks/free/{name}~{token}}</td><td>200 when the lock is released; 409 if nobody holds it with
+ * that token</td></tr>
+ * <tr><td>{@code POST /locks/revoke/{lease}}</td><td>200 when the lease has been revoked</td></tr>
  * </table>
  */
 public final class StoreStatusPage {
-    /** The path of the first locks. */
+    /** The path of the first page of locks, as JSON. */
     public static final String LOCKS = "/locks.json";
 
     private StoreStatusPage() {}
 
     /**
-     * The page of a store.
+     * Returns the status page for a store's member.
      *
-     * @param observer the one that the store's member was built with
-     * @throws IllegalArgumentException if the store has only connected to members
+     * @param observer the observer that was passed to the builder of the store's member
+     * @throws IllegalArgumentException if the store is only a client, without a member in this process
      */
     public static StatusPage of(Store store, MemberObserver observer) {
         Raft<?, ?, ?> member = store.member()
@@ -41,9 +42,9 @@ public final class StoreStatusPage {
     }
 
     /**
-     * The page of a host, with the store that is one of its groups.
+     * Returns the status page for a host that runs the store as one of its groups.
      *
-     * @param observer the one that {@code host} was built with
+     * @param observer the observer that was passed to the host's builder
      */
     public static StatusPage of(Store store, RaftHost host, MemberObserver observer) {
         return new StatusPage(host, observer, new StoreSection(store, observer.history));

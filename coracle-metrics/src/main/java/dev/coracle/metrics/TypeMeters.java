@@ -22,9 +22,13 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The meters of a host's groups, by type. Each replica is asked once for all meters that are read together. Thread-safe. */
+/**
+ * The meters for a host's groups, aggregated by type. Each replica's status is requested once per scrape. Thread-safe.
+ */
 final class TypeMeters {
-    /** Longer than a scrape takes, and shorter than the pause between two. */
+    /**
+     * How long a sample is reused. This is longer than a scrape takes, and shorter than the interval between scrapes.
+     */
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** A gauge that counts groups. */
@@ -74,18 +78,21 @@ final class TypeMeters {
     private static final class Group {
         final String type;
 
-        /** By the position in {@link GroupMeter#ALL}. A counter never falls, also when the replica stops or restarts. */
+        /**
+         * The meter values, in the order of {@link GroupMeter#ALL}. A counter never decreases, even if the replica
+         * stops or restarts.
+         */
         final double[] values = new double[GroupMeter.ALL.size()];
 
         boolean stopped;
 
-        /** False for the counters of deleted groups. */
+        /** False for the record that accumulates the counters of deleted groups. */
         boolean exists;
 
-        /** False if it runs on other hosts only. */
+        /** False if the group runs only on other hosts. */
         boolean isHere;
 
-        /** Null unless the replica has answered this time. */
+        /** The replica's status, or null if it did not respond to the latest request. */
         @Nullable
         RaftStatus now;
 
@@ -121,7 +128,7 @@ final class TypeMeters {
     private final Tags tags;
     private final Map<String, Group> groups = new HashMap<>();
 
-    /** What the counters of deleted groups had reached, by type. */
+    /** The final counter values of deleted groups, summed by type. */
     private final Map<String, Group> deleted = new HashMap<>();
 
     private long sampledNanos = System.nanoTime() - FRESH_NANOS;
@@ -131,7 +138,10 @@ final class TypeMeters {
         this.tags = tags;
     }
 
-    /** A replica that does not vote goes on naming its last leader, and only its reason says that it hears none. */
+    /**
+     * Returns whether a replica hears from a leader. A non-voting replica keeps naming its last leader, so its unready
+     * reason is checked too.
+     */
     private static boolean hearsLeader(RaftStatus replica) {
         return replica.leader() != 0
                 && !Phrase.NO_LEADER.begins(replica.activity().unreadyReason());
@@ -143,7 +153,7 @@ final class TypeMeters {
         return types;
     }
 
-    /** Registers the meters of the types that the host knows now, which include all that it can run. */
+    /** Registers the meters for all types that the host knows, which include every type that it can run. */
     void bindTo(MeterRegistry registry, Registrations registrations) {
         for (String type : typesOf(host)) {
             for (Count count : COUNTS) {
@@ -192,7 +202,7 @@ final class TypeMeters {
                 .reduce(0, greatest ? Math::max : Double::sum);
     }
 
-    /** Asks all replicas at once, and waits for one second in all. */
+    /** Requests the status of all replicas concurrently, and waits at most one second in total. */
     private void sample() {
         Map<Group, CompletableFuture<RaftStatus>> answers = new HashMap<>();
         Map<String, String> types = host.groups();

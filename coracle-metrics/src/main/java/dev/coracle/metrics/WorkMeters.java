@@ -8,9 +8,12 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/** How long a member takes for its work, and what came of it, in one registry. */
+/** The timers and counters for a member's log syncs, commits, applies and snapshots, in one registry. */
 final class WorkMeters {
-    /** From 125 microseconds, each twice the one before, to 8 seconds; those of etcd, which begin at a millisecond, too. */
+    /**
+     * Histogram buckets that double from 125 microseconds to about 8 seconds. They include etcd's, which start at one
+     * millisecond.
+     */
     private static final Duration[] BUCKETS = IntStream.range(0, 17)
             .mapToObj(i -> Duration.ofNanos(125_000L << i))
             .toArray(Duration[]::new);

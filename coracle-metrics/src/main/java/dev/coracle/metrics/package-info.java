@@ -1,6 +1,7 @@
 /**
- * What a member is doing, for monitoring systems: {@link dev.coracle.metrics.RaftMetrics metrics} by Micrometer, {@link
- * dev.coracle.metrics.MonitoringEndpoints endpoints} for Prometheus and Kubernetes, and events for the JDK's Flight Recorder.
+ * Monitoring for members and hosts: Micrometer {@linkplain dev.coracle.metrics.RaftMetrics metrics},
+ * {@linkplain dev.coracle.metrics.MonitoringEndpoints endpoints} for Prometheus and Kubernetes, a status page, and
+ * events for the JDK's Flight Recorder.
  */
 @NullMarked
 package dev.coracle.metrics;

@@ -6,8 +6,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
 /**
- * A batch that refuses what the database could not insert. RocksDB itself notices that only halfway through the batch, and
- * then refuses all further writes.
+ * A write batch that rejects operations that the database cannot apply. RocksDB itself would notice only halfway
+ * through the batch, and then refuse all further writes.
  */
 final class CheckedBatch extends WriteBatch {
     private static final int DEFAULT_FAMILY = 0;
@@ -58,7 +58,10 @@ final class CheckedBatch extends WriteBatch {
         }
     }
 
-    /** After a real single deletion of a key that was written twice, a compaction brings the older value back. */
+    /**
+     * Writes an ordinary deletion. After a real single deletion of a key that was written twice, a compaction would
+     * bring the older value back.
+     */
     @Override
     public void singleDelete(byte[] key) throws RocksDBException {
         delete(key);

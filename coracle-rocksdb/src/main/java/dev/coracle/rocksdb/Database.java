@@ -34,16 +34,16 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * A database and what belongs to it outside of Java's memory. Any thread may use it; nobody uses it any more once it is
- * closed, since that would end the process.
+ * The RocksDB database of a log store, with its native objects. Thread-safe. It prevents any use after closing, which
+ * would crash the JVM.
  */
 final class Database implements AutoCloseable {
     static final int MAX_OPEN_FILES = 256;
 
-    /** How RocksDB says that a database was created whole. */
+    /** The file whose presence shows that a RocksDB database is complete. */
     private static final String CURRENT = "CURRENT";
 
-    /** What the names of RocksDB's own logs end with. */
+    /** The suffix of RocksDB's write-ahead log files. */
     private static final String LOG = ".log";
 
     /** The subdirectory in which a new database is built. */
@@ -65,7 +65,7 @@ final class Database implements AutoCloseable {
     private final WriteOptions synced = new WriteOptions().setSync(true);
     private final WriteOptions unsynced = new WriteOptions();
 
-    /** Shared by who uses the database, exclusive for its end. */
+    /** Held shared while the database is in use, and exclusively to close it. */
     private final ReadWriteLock use = new ReentrantReadWriteLock();
 
     private boolean closed;
@@ -94,8 +94,8 @@ final class Database implements AutoCloseable {
 
     private static Options tracked() {
         Properties tracking = new Properties();
-        // Without it a log that is missing, or shorter than it was, goes unnoticed while there is a newer one. Options
-        // has no setter for it.
+        // Without this option, a missing or truncated WAL file goes unnoticed if a newer one exists. Options has no
+        // setter for it.
         tracking.setProperty("track_and_verify_wals_in_manifest", "true");
         try (DBOptions tracked = DBOptions.getDBOptionsFromProps(tracking);
                 ColumnFamilyOptions others = new ColumnFamilyOptions()) {
@@ -105,16 +105,16 @@ final class Database implements AutoCloseable {
 
     private static Options options(RocksDbOptions settings, LRUCache cache) {
         return tracked()
-                // What was synced is there again, or opening fails. Only the last record may be cut short.
+                // Opening must recover all synced data or fail. Only the last record may be truncated.
                 .setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords)
                 .setParanoidChecks(true)
-                // What opening finds may be in the system's cache only, and is written again, and synced, before it
-                // counts.
+                // Flush during recovery, since recovered data may be only in the OS cache and must be durable before it
+                // is used.
                 .setAvoidFlushDuringRecovery(false)
                 .setWriteBufferSize(settings.writeBufferBytes())
                 .setMaxWriteBufferNumber(2)
                 .setTableFormatConfig(new BlockBasedTableConfig().setBlockCache(cache))
-                // Commands are the application's bytes, and nothing says that they can be compressed.
+                // Do not compress: the application's commands may well be incompressible.
                 .setCompressionType(CompressionType.NO_COMPRESSION)
                 .setMaxOpenFiles(MAX_OPEN_FILES)
                 .setMaxBackgroundJobs(2)
@@ -133,7 +133,7 @@ final class Database implements AutoCloseable {
             if (!disk.exists(directory.resolve(CURRENT))) {
                 create(disk, directory, settings);
             } else if (disk.list(directory).stream().noneMatch(name -> name.endsWith(LOG))) {
-                // RocksDB always has one, and takes its absence for an empty one.
+                // A database always has a WAL file, but RocksDB would treat a missing one as empty.
                 throw new StorageException(damaged(directory, "its newest log, a file like 000004.log, is missing"));
             }
         } catch (IOException e) {
@@ -163,13 +163,13 @@ final class Database implements AutoCloseable {
     }
 
     /**
-     * Builds a database in a subdirectory and moves its files up, {@code CURRENT} last, so that it is there whole or not at
-     * all. The directory stays in its place, since it may be a link or a mount point.
+     * Creates a database atomically, by building it in a subdirectory and moving its files up, {@code CURRENT} last.
+     * The directory itself is not replaced, since it may be a link or a mount point.
      */
     private static void create(Disk disk, Path directory, RocksDbOptions settings)
             throws IOException, StorageException {
         Path building = directory.resolve(BUILDING);
-        // Only while CURRENT waits to be moved are the files those of an unfinished database.
+        // Existing files belong to an interrupted creation only if CURRENT is still in the subdirectory.
         boolean unfinished = disk.exists(building.resolve(CURRENT));
         for (String name : Directories.contents(disk, directory)) {
             if (directory.resolve(name).equals(building)) {
@@ -203,7 +203,7 @@ final class Database implements AutoCloseable {
         disk.syncDirectory(directory);
     }
 
-    /** What is done with the database while it is open. */
+    /** An operation on the open database. */
     private interface Action<T> {
         T on(RocksDB db) throws RocksDBException, StorageException;
     }
@@ -227,7 +227,10 @@ final class Database implements AutoCloseable {
         return use("read", open -> Optional.ofNullable(open.get(key)));
     }
 
-    /** Writes a batch as a whole; durable if {@code sync}, else not lost by the end of the process alone. */
+    /**
+     * Writes a batch atomically. If {@code sync} is true, it is durable; otherwise it survives only a crash of the
+     * process.
+     */
     void write(WriteBatch batch, boolean sync) throws StorageException {
         var unused = use("write to", open -> {
             open.write(sync ? synced : unsynced, batch);
@@ -235,10 +238,11 @@ final class Database implements AutoCloseable {
         });
     }
 
-    /** A key with its value. */
     record Pair(byte[] key, byte[] value) {}
 
-    /** All from one key to before another, in their order. For few. */
+    /**
+     * Returns all entries from {@code from}, inclusive, to {@code to}, exclusive, in key order. Only for small ranges.
+     */
     List<Pair> all(byte[] from, byte[] to) throws StorageException {
         return iterate(from, to, iterator -> {
             List<Pair> all = new ArrayList<>();
@@ -249,7 +253,7 @@ final class Database implements AutoCloseable {
         });
     }
 
-    /** The last key from one to before another. */
+    /** Returns the last key from {@code from}, inclusive, to {@code to}, exclusive. */
     Optional<byte[]> last(byte[] from, byte[] to) throws StorageException {
         return iterate(from, to, iterator -> {
             iterator.seekToLast();
@@ -257,12 +261,15 @@ final class Database implements AutoCloseable {
         });
     }
 
-    /** What is done with an iterator. */
+    /** An operation on an iterator. */
     interface Visit<T> {
         T with(RocksIterator iterator) throws RocksDBException, StorageException;
     }
 
-    /** Iterates over what is there now from one key to before another, which does not displace what is cached. */
+    /**
+     * Runs an operation with an iterator from {@code from}, inclusive, to {@code to}, exclusive. The reads do not fill
+     * the block cache.
+     */
     <T> T iterate(byte[] from, byte[] to, Visit<T> visit) throws StorageException {
         return use("read", open -> {
             try (Slice lower = new Slice(from);
@@ -279,7 +286,7 @@ final class Database implements AutoCloseable {
         });
     }
 
-    /** About how many bytes are there from one key to before another; looks at nothing that is not in memory. */
+    /** Returns the approximate size of a key range, without reading from disk. */
     long approximateBytes(byte[] from, byte[] to) throws StorageException {
         return use("measure", open -> {
             try (Slice lower = new Slice(from);
@@ -323,7 +330,8 @@ final class Database implements AutoCloseable {
         String message = "cannot " + what + " " + directory + ": " + text
                 + ". Nothing is tried again. See what the system says about the disk and the permissions, then start"
                 + " again";
-        // No code tells a lock that is held from a lock file that cannot be opened. These words are RocksDB's own.
+        // Match RocksDB's message, since no status code distinguishes a held lock from a lock file that cannot be
+        // opened.
         if (text.contains("/LOCK: ") && !text.contains("open a file for lock")) {
             message = directory + " is in use by another process, or by this one: " + text
                     + ". Stop that one, or give the log a directory of its own";
@@ -336,12 +344,12 @@ final class Database implements AutoCloseable {
         return new StorageException(message, cause);
     }
 
-    /** What is said of something that RocksDB refused. */
+    /** Returns the exception for an operation that RocksDB has failed. */
     StorageException failed(String what, RocksDBException cause) {
         return failed(what, directory, cause);
     }
 
-    /** What is said of a database that is not as it was written. */
+    /** Returns the exception for a corrupt database. */
     StorageException damaged(String what) {
         return new StorageException(damaged(directory, what));
     }

@@ -5,9 +5,14 @@ import dev.coracle.node.TermIndex;
 import dev.coracle.raft.HardState;
 import org.jspecify.annotations.Nullable;
 
-/** What is known of a group's log without asking the database. The writer's, but for what readers look at. */
+/** The in-memory state of one group's log. Only the writing thread uses it, except for {@link #readableHistory}. */
 final class Group {
-    /** Entries that follow each other: their number in the keys, and their terms from what they begin behind on. */
+    /**
+     * A sequence of consecutive log entries.
+     *
+     * @param number identifies the sequence in the keys of its entries
+     * @param terms the terms of the entries, starting with the entry that precedes the first
+     */
     record History(long number, TermIndex terms) {}
 
     final long id;
@@ -15,21 +20,21 @@ final class Group {
     HardState state;
     History history;
 
-    /** What a received snapshot replaces as soon as it is committed, or null. */
+    /** The entries that a received snapshot will replace once it is committed, or null. */
     @Nullable
     History interrupted;
 
-    /** The newest snapshot record. */
+    /** The index of the newest snapshot record. */
     long snapshotIndex;
 
-    // What of it is durable.
+    // The snapshot index and commit index as of the last sync.
     long durableSnapshotIndex;
     long durableCommit;
 
-    /** The number of the history that is in the database, for those who read there. */
+    /** The number of the history that has been written to the database, which readers use. */
     volatile long readableHistory;
 
-    /** What opening found, until somebody asks. */
+    /** The state that was recovered on opening, until the caller has fetched it. */
     @Nullable
     Recovered recovered;
 
@@ -43,7 +48,7 @@ final class Group {
         this.readableHistory = history.number;
     }
 
-    /** Everything was written, and is durable if it was synced. */
+    /** Records that the pending batch was written, and that it is durable if {@code synced} is true. */
     void written(boolean synced) {
         readableHistory = history.number;
         if (synced) {

@@ -3,24 +3,24 @@ package dev.coracle.rocksdb;
 import java.nio.ByteBuffer;
 
 /**
- * The keys, whose order is that of their bytes: a byte for the kind, then numbers of eight bytes, big-endian.
+ * Builds the keys of a log store's database. A key is one byte for its kind, followed by 8-byte big-endian numbers.
  *
  * <pre>
  *   0                          the format
  *   1 group                    the hard state
- *   2 group history            what the history begins behind: term and index
+ *   2 group history            the term and index of the entry before the history's first
  *   3 group index              the metadata of a snapshot
  *   4 group history index      an entry
  * </pre>
  *
- * A group has one history of entries, and a second one while a received snapshot waits to be committed: a crash before the
- * commit must bring the old entries back, and the new ones may have their indexes. To hold the new ones back in memory would
- * have no limit.
+ * <p>A group has one history (sequence of entries), and a second one while a received snapshot waits to be committed. A
+ * crash before the commit must bring back the old entries, whose indexes the new ones may reuse. Keeping the new
+ * entries in memory instead would need unbounded space.
  */
 final class Keys {
     static final byte[] FORMAT = {0};
 
-    /** Behind any index: those are below 2^63, and the keys are in the order of unsigned numbers. */
+    /** A value that sorts after every index, since indexes are below 2^63 and keys sort as unsigned numbers. */
     static final long BEHIND_INDEXES = Long.MIN_VALUE;
 
     private static final byte STATE = 1;
@@ -46,17 +46,17 @@ final class Keys {
         return key(ENTRY, group, history, index);
     }
 
-    /** Before the histories of all groups. */
+    /** Returns a key that sorts before the history records of all groups. */
     static byte[] firstHistory() {
         return new byte[] {HISTORY};
     }
 
-    /** Behind the histories of all groups. */
+    /** Returns a key that sorts after the history records of all groups. */
     static byte[] behindHistories() {
         return new byte[] {HISTORY + 1};
     }
 
-    /** The n-th number of a key. */
+    /** Returns the n-th number in a key, counting from 0. */
     static long number(byte[] key, int n) {
         return ByteBuffer.wrap(key).getLong(1 + n * Long.BYTES);
     }

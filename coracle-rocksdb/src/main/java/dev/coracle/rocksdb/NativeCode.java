@@ -26,7 +26,8 @@ final class NativeCode {
             return;
         }
         try {
-            // RocksDB.loadLibrary() must not be the call that fails: each later call would then wait for ten seconds.
+            // Load the library directly first. If RocksDB.loadLibrary() itself failed, each later call would wait for
+            // ten seconds.
             String directory = System.getenv(DIRECTORY);
             if (directory == null) {
                 loadAndDelete();
@@ -47,13 +48,16 @@ final class NativeCode {
         }
     }
 
-    /** RocksDB deletes its copy only at an orderly exit, so each killed process would leave one behind. */
+    /**
+     * Unpacks and loads the library, and then deletes the file. RocksDB would delete it only at an orderly exit, so
+     * each killed process would leave a copy behind.
+     */
     private static void loadAndDelete() throws IOException {
         File directory = Files.createTempDirectory("coracle-rocksdb-").toFile();
         try {
             NativeLibraryLoader.getInstance().loadLibrary(directory.getPath());
         } finally {
-            // Windows refuses to delete a loaded library.
+            // Ignore failures: Windows refuses to delete a loaded library.
             for (File file : Objects.requireNonNullElse(directory.listFiles(), new File[0])) {
                 file.delete();
             }

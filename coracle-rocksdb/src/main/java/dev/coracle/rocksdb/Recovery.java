@@ -20,7 +20,7 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds out what a database holds. Looks at a few entries of each term, not at all of them. */
+/** Recovers the state of each group's log when a database is opened. It reads only a few entries of each term. */
 final class Recovery {
     private static final Logger LOG = LoggerFactory.getLogger(RocksDbLogStore.class);
 
@@ -32,7 +32,7 @@ final class Recovery {
         this.snapshots = snapshots;
     }
 
-    /** All groups, as the process before left them. */
+    /** Returns all groups, in the state in which the previous process left them. */
     List<Group> groups() throws StorageException {
         Map<Long, TreeMap<Long, EntryId>> bases = new TreeMap<>();
         for (Database.Pair each : database.all(Keys.firstHistory(), Keys.behindHistories())) {
@@ -74,7 +74,7 @@ final class Recovery {
         return group;
     }
 
-    /** The newest snapshot that is committed, sound, and followed by the log. */
+    /** Returns the newest snapshot that is committed, readable and consistent with the log. */
     private SnapshotMetadata newest(long group, HardState state, TermIndex terms, List<SnapshotMetadata> records)
             throws StorageException {
         String lost = "none is there";
@@ -109,7 +109,10 @@ final class Recovery {
         return new Group.History(number, TermIndex.of(firsts, lastIndex));
     }
 
-    /** Adds the first entry of each term behind one entry up to another. Terms never fall, so equal ones are one term. */
+    /**
+     * Adds the first entry of each term in the range after {@code from}, up to {@code to}. Terms never decrease, so a
+     * binary search finds them.
+     */
     private void addFirsts(long group, long history, EntryId from, EntryId to, List<EntryId> firsts)
             throws StorageException {
         if (from.term() == to.term()) {

@@ -31,22 +31,23 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteBatch;
 
 /**
- * A log in RocksDB, of any number of groups. What is appended is collected and written by {@link #sync} as one batch with
- * one sync, which is there whole after a crash or not at all; of what is longer than
- * {@link RocksDbOptions#maxBatchBytes}, a part is synced before.
+ * A {@link LogStore} that keeps the Raft logs of any number of groups in RocksDB. Appended data is buffered, and
+ * {@link #sync} writes it as one atomic batch with one disk sync. A batch that would exceed
+ * {@link RocksDbOptions#maxBatchBytes} is synced in several parts.
  *
- * <p>RocksDB checks its own checksums. What was synced and does not come back as it was makes opening or reading fail
- * with a {@link StorageException} that says what to do; only a record of RocksDB's own log that a crash cut short at the
- * very end is taken for what was never synced. So a loss of power that leaves such a record at its full length, with
- * something else in it, makes opening fail as well.
+ * <p>RocksDB verifies its own checksums. If synced data is corrupt, opening or reading fails with a
+ * {@link StorageException} that says what to do. Only a truncated record at the very end of RocksDB's write-ahead log
+ * is treated as never synced. If a power failure leaves such a record at its full length but with wrong content,
+ * opening also fails.
  *
- * <p>The first failure of a write is final: every later call throws it again.
+ * <p>The first failed write is final: every later write throws the same exception.
  *
- * <p>A hard state in which only the commit index is new is written by {@link #sync} and does not wait for the disk: a
- * crash of the process alone does not lose it. While a snapshot's record waits to be committed, it does wait.
+ * <p>If only the commit index of the hard state has changed, {@link #sync} writes it without waiting for the disk, so
+ * that it survives a crash of the process but perhaps not of the machine. It does wait while a snapshot record is not
+ * yet committed.
  */
 public final class RocksDbLogStore implements LogStore {
-    /** What a record in a batch takes besides an entry's data and context, at most. */
+    /** An upper bound on a batch record's size, excluding the entry's data and context. */
     private static final int OVERHEAD_BYTES = 128;
 
     private static final int SCRATCH_BYTES = 16 << 10;
@@ -57,7 +58,10 @@ public final class RocksDbLogStore implements LogStore {
     private final Database database;
     private final FileDisk disk = new FileDisk();
 
-    /** A file that RocksDB makes with a database and leaves alone: while it is in its place, so are the others. */
+    /**
+     * A file that RocksDB creates with the database and never changes. It is used to detect that the directory was
+     * moved or deleted.
+     */
     private final DiskFile identity;
 
     private final Map<Long, Group> groups = new ConcurrentHashMap<>();
@@ -75,18 +79,22 @@ public final class RocksDbLogStore implements LogStore {
         this.database = database;
     }
 
-    /** Opens a log with {@link RocksDbOptions#DEFAULTS}. */
+    /**
+     * Opens a log with {@link RocksDbOptions#DEFAULTS}, or creates it if its directory is empty or missing.
+     *
+     * @throws StorageException if the log is in use or corrupt, or an I/O error occurs
+     */
     public static RocksDbLogStore open(Path directory, SnapshotStore snapshots) throws StorageException {
         return open(directory, snapshots, RocksDbOptions.DEFAULTS);
     }
 
     /**
-     * Opens a log, or creates it if its directory is empty or missing. It is locked until it is closed.
+     * Opens a log, or creates it if its directory is empty or missing. The directory is locked until the log is closed.
      *
-     * @param directory the database, and nothing else
-     * @param snapshots the snapshots that the log speaks of
-     * @param options how it is kept
-     * @throws StorageException if it is in use, if the system refuses something, or if what was synced is not there
+     * @param directory the database's directory, which must contain nothing else
+     * @param snapshots the store of the snapshots that the log refers to
+     * @param options the batch, buffer and cache sizes
+     * @throws StorageException if the log is in use or corrupt, or an I/O error occurs
      */
     public static RocksDbLogStore open(Path directory, SnapshotStore snapshots, RocksDbOptions options)
             throws StorageException {
@@ -173,7 +181,7 @@ public final class RocksDbLogStore implements LogStore {
             Entry entry = decode(scratch, length);
             if (Keys.number(iterator.key(), 2) != next || entry.index() != next) {
                 if (found.isEmpty()) {
-                    // It was released.
+                    // The first requested entry has been released.
                     break;
                 }
                 throw database.damaged("entry " + next + " is missing before entry " + entry.index());
@@ -223,7 +231,7 @@ public final class RocksDbLogStore implements LogStore {
 
     // ---- writing
 
-    /** Something that adds to the batch. */
+    /** An operation that adds to the pending batch. */
     private interface Change {
         void run() throws RocksDBException, StorageException;
     }
@@ -241,7 +249,7 @@ public final class RocksDbLogStore implements LogStore {
     /**
      * {@inheritDoc}
      *
-     * <p>If the batch would become longer than {@link RocksDbOptions#maxBatchBytes}, what there is of it is synced first.
+     * <p>If the pending batch would exceed {@link RocksDbOptions#maxBatchBytes}, it is synced first.
      */
     @Override
     public void append(long id, HardState hardState, List<Entry> entries) throws StorageException {
@@ -286,7 +294,8 @@ public final class RocksDbLogStore implements LogStore {
         byte[] encoded = EtcdCodec.INSTANCE.hardStates().encode(next);
         keepWithinBatch(encoded.length);
         batch.put(Keys.state(group.id), encoded);
-        // A received snapshot is there once a durable state commits it, so that state cannot wait.
+        // Also sync while a received snapshot is uncommitted, since it takes effect only once a durable hard state
+        // commits it.
         mustSync |= next.term() != group.state.term()
                 || next.vote() != group.state.vote()
                 || group.durableCommit < group.snapshotIndex;
@@ -326,7 +335,7 @@ public final class RocksDbLogStore implements LogStore {
         }
     }
 
-    /** Goes back to the log before a received snapshot that was not committed. */
+    /** Discards a received snapshot that was never committed, and returns to the entries that preceded it. */
     private void resumeInterrupted(Group group) throws RocksDBException {
         if (group.interrupted != null) {
             delete(group, group.history);
@@ -341,7 +350,7 @@ public final class RocksDbLogStore implements LogStore {
                 Keys.entry(group.id, history.number(), 0), Keys.entry(group.id, history.number(), Keys.BEHIND_INDEXES));
     }
 
-    /** A group, which is there from its first record on. */
+    /** Returns a group's state, creating it on the group's first write. */
     private Group group(long id) throws RocksDBException {
         Group group = groups.get(id);
         if (group == null) {
@@ -378,7 +387,7 @@ public final class RocksDbLogStore implements LogStore {
         changing(() -> {
             for (Group group : groups.values()) {
                 if (group.durableCommit < group.state.commit()) {
-                    // Again, since a database without anything new syncs nothing.
+                    // Write the state again, since RocksDB does not sync an empty batch.
                     batch.put(
                             Keys.state(group.id),
                             EtcdCodec.INSTANCE.hardStates().encode(group.state));
@@ -396,7 +405,7 @@ public final class RocksDbLogStore implements LogStore {
         try {
             database.write(batch, sync);
             if (sync && !identity.isAt(directory.resolve(IDENTITY))) {
-                // RocksDB goes on to write and sync files that nobody will find.
+                // Fail, because RocksDB would keep writing and syncing files that a restart cannot find.
                 throw gone();
             }
         } catch (StorageException e) {
@@ -426,7 +435,9 @@ public final class RocksDbLogStore implements LogStore {
         return options.maxBatchBytes() - OVERHEAD_BYTES;
     }
 
-    /** {@inheritDoc} It is gone with the next sync, and RocksDB gives the space back when it next puts files together. */
+    /**
+     * {@inheritDoc} The entries are deleted with the next sync, and RocksDB frees their space at its next compaction.
+     */
     @Override
     public void release(long id, long index) throws StorageException {
         changing(() -> {
@@ -450,7 +461,7 @@ public final class RocksDbLogStore implements LogStore {
 
     // ---- space
 
-    /** {@inheritDoc} There is, while RocksDB can write its memory to files besides. */
+    /** {@inheritDoc} This store also requires enough free space to flush its two write buffers. */
     @Override
     public boolean makeRoom(long id, long bytes) throws StorageException {
         requireUsable();
@@ -491,7 +502,7 @@ public final class RocksDbLogStore implements LogStore {
         return syncs.get();
     }
 
-    /** {@inheritDoc} Threads of RocksDB do that; what is left is to measure the free space. */
+    /** {@inheritDoc} RocksDB's own threads do that work, so this agent only measures the free disk space. */
     @Override
     public Agent housekeeping() {
         return new Agent() {
@@ -515,7 +526,7 @@ public final class RocksDbLogStore implements LogStore {
         };
     }
 
-    // ---- the end
+    // ---- closing
 
     private void requireUsable() throws StorageException {
         StorageException first = failure;
@@ -525,7 +536,7 @@ public final class RocksDbLogStore implements LogStore {
         Check.that(!closed, "the log was closed");
     }
 
-    /** Makes everything durable, unless something failed before, and gives up the lock. */
+    /** Syncs all pending data, unless a write has failed before, and then closes the database and releases its lock. */
     @Override
     public void close() throws StorageException {
         if (closed) {
@@ -547,7 +558,7 @@ public final class RocksDbLogStore implements LogStore {
         try {
             identity.close();
         } catch (IOException e) {
-            // It was only looked at.
+            // Ignore the failure, since the file was only opened for reading.
         }
     }
 }

@@ -46,36 +46,42 @@ import org.slf4j.LoggerFactory;
 public abstract class RocksDbStateMachine<C, R extends @Nullable Object> implements DiskStateMachine<C, R> {
     private static final Logger LOG = LoggerFactory.getLogger(RocksDbStateMachine.class);
 
-    /** RocksDB checks for free space every five seconds. */
+    /** How long a write waits for free disk space. RocksDB checks for it every five seconds. */
     private static final int FULL_DISK_SECONDS = 30;
 
     private final Set<Pin> pins = ConcurrentHashMap.newKeySet();
     private @Nullable StateDatabase open;
     private @Nullable StorageException loadFailure;
 
-    /** Not volatile: a thread only compares it with itself, and sees its own writes. */
+    /**
+     * The thread that is applying a command, or null. Not volatile, since a thread only compares it with itself, and
+     * sees its own writes.
+     */
     private @Nullable Thread applying;
 
-    /** Why the open database may differ from those of other members; null while it does not. */
+    /** The failure after which the open database may differ from those of other members, or null if there was none. */
     private volatile @Nullable UncheckedIOException broken;
 
-    /** Adds changes to a batch. */
+    /** A callback that adds changes to a write batch. */
     @FunctionalInterface
     public interface Changes {
         /** Adds the changes to the batch, which is valid only during this call. */
         void addTo(WriteBatch batch) throws RocksDBException;
     }
 
-    /** Writes a pinned state. */
+    /** A callback that serializes the rows of a pinned (point-in-time) state. */
     @FunctionalInterface
     public interface RowWriter {
-        /** Writes the rows of an iterator that is at the first row. Must not use the machine, which may have changed since. */
+        /**
+         * Writes the rows to the stream. The iterator is positioned at the first row. Must not use the state machine,
+         * which may have changed since the state was pinned.
+         */
         void write(RocksIterator rows, DataOutputStream out) throws IOException;
     }
 
     /** Creates a closed machine. The member opens it. */
     protected RocksDbStateMachine() {
-        // This can take seconds, which in open would count as a hang.
+        // Load the library here. That can take seconds, which in open() would count as a hang.
         try {
             NativeCode.load();
         } catch (StorageException e) {
@@ -84,23 +90,25 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Changes the options before each opening. All files must stay in the database's directory.
+     * Customizes the RocksDB options. Called each time before the database is opened. All files must stay in the
+     * database's directory.
      *
      * <p>Reads must not depend on when a member flushes or compacts, or on its clock. Therefore:
      *
      * <ul>
      *   <li>With a prefix extractor, iterators still see all keys, unless their {@code ReadOptions} ask for one prefix.
-     *   <li>Updates in place and best-efforts recovery stay off, and paranoid checks stay on.
-     *   <li>A custom comparator turns off the default Bloom filter. Use a filter or blob files with it only if equal keys
-     *       have equal bytes.
-     *   <li>A compaction filter, FIFO compaction (with its TTL) and plain tables cannot be made safe, and cause a warning in the
-     *       log. With the first two, members hold different rows, so {@code apply} and {@link #digest} must ignore those that
-     *       may be gone; better delete rows with a command. With the last, a scan works only within one prefix.
+     *   <li>In-place updates and best-efforts recovery stay off, and paranoid checks stay on.
+     *   <li>A custom comparator turns off the default Bloom filter. Use a filter or blob files with it only if equal
+     *       keys have equal bytes.
+     *   <li>A compaction filter or FIFO compaction (with its TTL) causes a warning in the log, because members then
+     *       hold different rows. {@code apply} and {@link #digest} must ignore rows that may be gone. It is better to
+     *       delete rows with a command.
+     *   <li>Plain tables also cause a warning, because a scan then works only within one prefix.
      * </ul>
      */
     protected void configure(Options options) {}
 
-    /** {@inheritDoc} An override calls this method first. */
+    /** {@inheritDoc} An override must call this method first. */
     @Override
     public synchronized void open(Path directory) throws IOException, StorageException {
         if (open != null) {
@@ -124,8 +132,8 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * {@inheritDoc} If the database fails meanwhile, this method throws that failure, whatever the subclass has caught.
-     * An override has no such guard, and must let an {@link UncheckedIOException} pass.
+     * {@inheritDoc} If the database fails during the command, this method throws that failure even if the subclass has
+     * caught it. An override loses this protection, and must let an {@link UncheckedIOException} propagate.
      */
     @Override
     public R apply(C command, EntryInfo entry) {
@@ -143,7 +151,10 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         return result;
     }
 
-    /** Does the work of the default method of {@link ActiveStateMachine}, which this class's method overrides. */
+    /**
+     * Applies a command with its effects if this is an {@link ActiveStateMachine}. That repeats the interface's default
+     * method, which this class overrides.
+     */
     @SuppressWarnings("unchecked") // The member has made the effects for this machine's commands.
     private R applyWithAnyEffects(C command, EntryInfo entry) {
         return this instanceof ActiveStateMachine && entry.effects().isPresent()
@@ -152,7 +163,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
                 : apply(command);
     }
 
-    /** Returns the value at a key, or null if there is none. */
+    /** Returns the value of a key, or null if the key does not exist. */
     protected final synchronized byte @Nullable [] get(byte[] key) {
         try {
             return db().get(key);
@@ -161,22 +172,23 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
     }
 
-    /** Sets the value at a key. */
+    /** Sets the value of a key. */
     protected final void put(byte[] key, byte[] value) {
         change((db, options) -> db.put(options, key, value), (long) key.length + value.length);
     }
 
-    /** Deletes the value at a key, if there is one. */
+    /** Deletes a key, if it exists. */
     protected final void delete(byte[] key) {
         change((db, options) -> db.delete(options, key), key.length);
     }
 
     /**
-     * Writes several changes atomically. A batch also offers further operations, such as {@code deleteRange}. A {@code
-     * singleDelete} is written as an ordinary deletion.
+     * Writes several changes atomically. A batch also offers further operations, such as {@code deleteRange}. A
+     * {@code singleDelete} is written as an ordinary deletion.
      *
-     * @throws IllegalArgumentException if a range ends before it starts, or if the options do not allow a change, such as a merge
-     *     without a merge operator. Nothing was written then, on any member, so {@code apply} may refuse the command
+     * @throws IllegalArgumentException if a range ends before it starts, or if the options do not allow a change, such
+     *     as a merge without a merge operator. In that case nothing is written on any member, so {@code apply} may
+     *     refuse the command.
      */
     protected final synchronized void write(Changes changes) {
         try (WriteBatch batch = new CheckedBatch(opened().options)) {
@@ -187,7 +199,10 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
     }
 
-    /** Visits the keys from {@code first} on with their values, in ascending order, until the visitor returns false. */
+    /**
+     * Passes the keys from {@code first} on and their values to the visitor, in ascending order, until the visitor
+     * returns false.
+     */
     protected final synchronized void scan(byte[] first, BiPredicate<byte[], byte[]> visitor) {
         try (RocksIterator rows = opened().newScan()) {
             rows.seek(first);
@@ -201,22 +216,25 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Returns the database, for reads that the other methods do not offer. Use it only within the current command or query, and close its
-     * iterators there: their use after the machine has closed crashes the JVM. Change rows only with the other methods: here
-     * nothing checks a batch, and one that RocksDB cannot insert stops the member at its next write.
+     * Returns the database, for reads that the other methods do not offer. Use it only within the current command or
+     * query, and close its iterators there; using them after the state machine has closed crashes the JVM. Do not write
+     * through it: such writes are not validated, and one that RocksDB cannot apply stops the member at its next write.
      */
     protected final RocksDB db() {
         return opened().db;
     }
 
-    /** Pins the rows as they are now, for {@link #digest} or {@link #snapshot}. Closing the machine ends the pin, too. */
+    /**
+     * Returns a point-in-time view of the rows, which the given writer serializes, for use in {@link #digest} or
+     * {@link #snapshot}. Closing the state machine also closes the view.
+     */
     protected final synchronized PinnedState pin(RowWriter writer) {
         Pin pin = new Pin(opened(), writer);
         pins.add(pin);
         return pin;
     }
 
-    /** Pins all keys and values, in key order. */
+    /** Returns a point-in-time view of all keys and values in key order, from which the state's digest is computed. */
     @Override
     public Optional<PinnedState> digest() {
         return Optional.of(pin((rows, out) -> {
@@ -244,7 +262,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
     }
 
-    /** {@inheritDoc} An override calls this method last. */
+    /** {@inheritDoc} An override must call this method last. */
     @Override
     public void close() {
         pins.forEach(Pin::close);
@@ -273,7 +291,10 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
     }
 
-    /** A database that is read-only for lack of space refuses a change as a whole, so the change can be retried. */
+    /**
+     * Writes a change, and retries for a while if the disk is full. That is safe, because RocksDB then refuses the
+     * whole change.
+     */
     private synchronized void change(StateDatabase.Change change, long bytes) {
         for (int seconds = 0; ; seconds++) {
             StateDatabase database = opened();
@@ -340,7 +361,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         return "RocksDB cannot use " + directory + cause + "Check the disk and the permissions, then start again";
     }
 
-    /** Pins the rows with an iterator, which sees them as they were at its creation. */
+    /** A point-in-time view of the rows, backed by an iterator, which sees them as they were at its creation. */
     private final class Pin implements PinnedState {
         private final StateDatabase database;
         private final RowWriter writer;

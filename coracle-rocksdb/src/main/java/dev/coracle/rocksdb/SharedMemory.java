@@ -29,12 +29,13 @@ final class SharedMemory {
     private static long stallsOfClosed;
     private static int users;
 
-    /** Null if there are no users. */
+    /** The shared instance, or null if there are no users. */
     private static @Nullable SharedMemory current;
 
     /**
-     * Has 8 shards, because write buffers are charged in chunks of 256 KiB, which would fill some of the default 64. Indexes
-     * and filters have priority in a third of the cache, so that reads of many different rows do not evict them.
+     * The block cache. It has 8 shards, because write buffers are charged in chunks of 256 KiB, which would fill some
+     * of the default 64. Indexes and filters have priority in a third of the cache, so that reads of many different
+     * rows do not evict them.
      */
     final LRUCache cache = new LRUCache(budget, 3, false, 1.0 / 3);
 
@@ -45,7 +46,9 @@ final class SharedMemory {
 
     private SharedMemory() {}
 
-    /** Each call must be matched by a call of {@link #release}. */
+    /**
+     * Returns the shared memory, allocating it if necessary. Each call must be matched by a call of {@link #release}.
+     */
     static synchronized SharedMemory acquire() {
         if (current == null) {
             current = new SharedMemory();
@@ -97,19 +100,21 @@ final class SharedMemory {
         EMPTIED.put(database, round);
     }
 
-    /** Once this method returns, the database is no longer called and may be closed. */
+    /**
+     * Unregisters a database. Once this method returns, this class no longer uses the database, so it may be closed.
+     */
     static synchronized void remove(StateDatabase database) {
         EMPTIED.remove(database);
         stallsOfClosed += database.stalls();
     }
 
     /**
-     * Flushes write buffers until the rest fit, in the order of size times age. By size alone, small idle buffers would never
-     * be flushed. By age alone, every buffer would write tiny files.
+     * Flushes write buffers, in descending order of size times age, until the rest fit the budget. By size alone, small
+     * idle buffers would never be flushed. By age alone, every buffer would write tiny files.
      */
     static synchronized void balance() {
         round++;
-        // Less than half of the budget, at which the manager may start to flush.
+        // Aim for less than half of the budget, where RocksDB's manager may start to flush on its own.
         long excess = -budget / 12 * 5;
         List<Held> held = new ArrayList<>();
         for (Map.Entry<StateDatabase, Long> each : EMPTIED.entrySet()) {

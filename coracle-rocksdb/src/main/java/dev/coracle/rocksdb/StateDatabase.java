@@ -44,10 +44,16 @@ final class StateDatabase {
     private final ReadOptions scanning = new ReadOptions();
     private final ReadOptions uncached = new ReadOptions().setFillCache(false);
 
-    /** Held during a write. A flush would wait for a stalled write, and block the machine that requested the flush. */
+    /**
+     * Held during a write, so that no flush is requested meanwhile. A flush would wait for a stalled write, and block
+     * the state machine that requested it.
+     */
     private final Lock writing = new ReentrantLock();
 
-    /** Starts at the limit, so that many machines that write little also trigger a check. */
+    /**
+     * The bytes written since the last check of the shared memory. It starts at the limit, so that many state machines
+     * that each write little also trigger a check.
+     */
     private long unbalancedBytes = BALANCE_BYTES;
 
     /** A write, which must use the given options. */
@@ -110,7 +116,10 @@ final class StateDatabase {
         }
     }
 
-    /** False once a write has failed halfway, or a flush or compaction has failed. */
+    /**
+     * Returns whether the database still accepts writes. False once a write has failed halfway, or a flush or
+     * compaction has failed.
+     */
     boolean takesWrites() {
         try (WriteBatch nothing = new WriteBatch()) {
             db.write(unlogged, nothing);
@@ -120,7 +129,9 @@ final class StateDatabase {
         }
     }
 
-    /** The size of the active write buffer, or 0 if the machine has its own buffer manager. Thread-safe. */
+    /**
+     * Returns the size of the active write buffer, or 0 if the state machine has its own buffer manager. Thread-safe.
+     */
     @SuppressWarnings("ReferenceEquality") // Managers have no equality of their own.
     long sharedBufferBytes() {
         // The size property omits the unused rest of the last block.
@@ -137,7 +148,7 @@ final class StateDatabase {
         }
     }
 
-    /** How often RocksDB has slowed or stopped writes since the database was opened. Thread-safe. */
+    /** Returns how often RocksDB has slowed or stopped writes since the database was opened. Thread-safe. */
     long stalls() {
         try {
             Map<String, String> counts = db.getMapProperty("rocksdb.cf-write-stall-stats");
@@ -164,14 +175,14 @@ final class StateDatabase {
     }
 
     private void flush(boolean wait) throws IOException, RocksDBException {
-        // A failed flush would make the database read-only.
+        // Check the free space first, because a failed flush would make the database read-only.
         long needed = 2 * db.getLongProperty("rocksdb.cur-size-all-mem-tables") + 4 * MIB;
         long usable = directory.toFile().getUsableSpace();
         if (usable < needed) {
             throw new IOException("the disk of " + directory + " is full: " + usable
                     + " bytes are free, and a checkpoint needs " + needed + ". Nothing is lost; free space");
         }
-        // Unless it may stall writes, a flush waits for compactions first.
+        // Allow write stalls, because the flush would otherwise wait for compactions first.
         try (FlushOptions immediately =
                 new FlushOptions().setAllowWriteStall(true).setWaitForFlush(wait)) {
             db.flush(immediately);
@@ -182,7 +193,7 @@ final class StateDatabase {
         return file.endsWith(".sst") || file.endsWith(".blob");
     }
 
-    // RocksDB's own Checkpoint would sync on the applier, and fails where the system refuses a link with EPERM.
+    // Does not use RocksDB's Checkpoint, which syncs on the applier thread, and fails if links are refused with EPERM.
     void checkpoint(Path target) throws IOException, RocksDBException {
         flush(true);
         db.disableFileDeletions();
@@ -202,7 +213,8 @@ final class StateDatabase {
             if (neverChanges(name)) {
                 linkOrCopy(from, to);
             } else if (name.startsWith("MANIFEST-")) {
-                // Compactions continue. They append to the manifest, and may point CURRENT to a new one.
+                // Truncate the copy and write CURRENT here, since running compactions may append to the manifest or
+                // replace it.
                 try (FileChannel copy = FileChannel.open(Files.copy(from, to), StandardOpenOption.WRITE)) {
                     copy.truncate(live.manifestFileSize);
                 }
@@ -213,7 +225,8 @@ final class StateDatabase {
 
     private static void linkOrCopy(Path from, Path to) throws IOException {
         if (Files.readAttributes(from, BasicFileAttributes.class).fileKey() == null) {
-            // As on Windows, where a link to an open file may keep an old checkpoint from being deleted.
+            // Copy on systems without file keys, such as Windows, where a link to an open file may block deleting a
+            // checkpoint.
             Files.copy(from, to);
             return;
         }

@@ -30,7 +30,7 @@ final class StateOptions extends Options {
 
     private StateOptions(DBOptions database, ColumnFamilyOptions family, SharedMemory memory) {
         super(database, family);
-        // Indexes and filters are cached in pieces, so memory does not grow with the state.
+        // Partition and cache the indexes and filters, so that memory use does not grow with the state.
         tables = new BlockBasedTableConfig()
                 .setBlockCache(memory.cache)
                 .setFilterPolicy(memory.filter)
@@ -38,16 +38,16 @@ final class StateOptions extends Options {
                 .setPartitionFilters(true)
                 .setCacheIndexAndFilterBlocks(true);
         setTableFormatConfig(tables)
-                // The applier waits for this much to be flushed at a checkpoint.
+                // Keep the buffer small, since the applier thread waits for its flush at each checkpoint.
                 .setWriteBufferSize(16 * MIB)
                 .setArenaBlockSize(SharedMemory.BLOCK_BYTES)
                 .setWriteBufferManager(memory.buffers)
-                // With these two, opening does not read from every file.
+                // These two options keep opening from reading every file.
                 .setMaxOpenFiles(512)
                 .setSkipStatsUpdateOnDbOpen(true)
                 .setAvoidFlushDuringShutdown(true)
                 .setAllowFAllocate(false)
-                // Every checkpoint copies the manifest.
+                // Keep the manifest small, since every checkpoint copies it.
                 .setMaxManifestFileSize(MIB)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                 .setMaxLogFileSize(MIB)
@@ -57,7 +57,8 @@ final class StateOptions extends Options {
 
     static StateOptions defaults(SharedMemory memory) {
         Properties withoutSetter = new Properties();
-        // Otherwise, with a prefix extractor, iterators miss keys of other prefixes once those have been flushed.
+        // Without this option, iterators with a prefix extractor miss keys of other prefixes once those have been
+        // flushed.
         withoutSetter.setProperty("prefix_seek_opt_in_only", "true");
         try (DBOptions database = DBOptions.getDBOptionsFromProps(withoutSetter);
                 ColumnFamilyOptions family = new ColumnFamilyOptions()) {
@@ -65,24 +66,25 @@ final class StateOptions extends Options {
         }
     }
 
-    /** Takes back the settings that trade correct answers for speed. */
+    /** Reverts the application's settings that would trade correct results for speed. */
     @SuppressWarnings("ReferenceEquality") // Only the default configuration is changed.
     void makeSafe() {
-        // Updates in place would show through pins and running scans.
+        // In-place updates would be visible to pinned states and running scans.
         setInplaceUpdateSupport(false);
         if (!memTableFactoryName().equals("SkipListFactory")) {
-            // Those that hash prefixes miss short keys until they are flushed.
+            // Use a skip list, since memtables that hash prefixes miss short keys until they are flushed.
             setMemTableConfig(new SkipListMemTableConfig());
         }
-        // Otherwise a checkpoint that lacks a file opens, as an older state.
+        // With best-efforts recovery, a checkpoint with a missing file would open as an older state.
         setBestEffortsRecovery(false).setParanoidChecks(true);
         if (comparator != null && tableFormatConfig() == tables) {
-            // The comparator may take different bytes for one key, which a Bloom filter would hide after a flush.
+            // Remove the Bloom filter: the comparator may treat different bytes as the same key, which the filter would
+            // miss.
             setTableFormatConfig(tables.setFilterPolicy(null));
         }
     }
 
-    /** Describes the settings with which reads still depend on flushes, compactions or the clock. */
+    /** Describes the settings that still make reads depend on flushes, compactions or the clock. */
     List<String> hazards() {
         List<String> hazards = new ArrayList<>();
         if (compactionFilter() != null || compactionFilterFactory() != null) {
@@ -106,7 +108,7 @@ final class StateOptions extends Options {
         return merges;
     }
 
-    /** Whether a key comes after another. False for a comparator in native code, which Java cannot call. */
+    /** Returns whether a key sorts after another. Always false for a native comparator, which Java cannot call. */
     boolean isKnownToFollow(byte[] key, byte[] other) {
         if (comparator == null) {
             return (reversed ? Arrays.compareUnsigned(other, key) : Arrays.compareUnsigned(key, other)) > 0;

@@ -3,13 +3,16 @@ package dev.coracle.rocksdb;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/** Classifies RocksDB's errors by their codes. Their texts quote the system's messages, which may be translated. */
+/**
+ * Classifies RocksDB's errors by status code. Their messages are not used, since they include OS messages that may be
+ * translated.
+ */
 final class Statuses {
     private Statuses() {}
 
     /**
-     * A write is {@code Incomplete} if it was stalled behind background work that RocksDB is going to repeat. On a local file
-     * system that is work which found no space.
+     * Returns whether an error means that the disk is full. That includes {@code Incomplete}: the write was stalled
+     * behind background work that RocksDB will retry, which on a local file system happens for lack of space.
      */
     static boolean isDiskFull(RocksDBException e) {
         return hasCode(e, Status.Code.Incomplete)

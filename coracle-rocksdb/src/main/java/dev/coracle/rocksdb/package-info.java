@@ -1,4 +1,4 @@
-/** RocksDB as the home of a state machine, or of the log. */
+/** RocksDB storage for a state machine or for the Raft log. */
 @NullMarked
 package dev.coracle.rocksdb;
 
