@@ -1,4 +1,7 @@
-/** Commands about clusters, members and logs, for the command line of any application. */
+/**
+ * Provides picocli commands for operating clusters and inspecting logs, which any application can add to its command
+ * line.
+ */
 module dev.coracle.commands {
     requires transitive dev.coracle;
     requires transitive info.picocli;

@@ -10,7 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** A backup from a file, a named pipe or the standard input. Its format says where it ends, so reading past the last byte fails. */
+/**
+ * Reads a backup from a file, a named pipe or standard input. A backup marks its own end, so reaching the end of the
+ * stream means that it is truncated and throws {@link EOFException}.
+ */
 final class BackupInput extends InputStream {
     static final String DESCRIPTION = "The backup: a file, a named pipe, or - for the standard input.";
 
@@ -22,7 +25,7 @@ final class BackupInput extends InputStream {
     BackupInput(Path path) {
         this.path = path;
         try {
-            // The stream of Files.newInputStream seeks, which a pipe refuses.
+            // The stream from Files.newInputStream seeks, which fails on a pipe.
             in = new BufferedInputStream(isStandardInput() ? System.in : new FileInputStream(path.toFile()));
         } catch (IOException e) {
             throw new CommandFailedException(
@@ -38,7 +41,7 @@ final class BackupInput extends InputStream {
         return path.toString().equals("-");
     }
 
-    /** Looks at the first bytes, and leaves them to be read. */
+    /** Checks whether this is a backup of a cluster of hosts, by peeking at the first bytes without consuming them. */
     boolean isOfHosts() throws IOException {
         byte[] magic = "CoraHost".getBytes(StandardCharsets.US_ASCII);
         in.mark(magic.length);
@@ -68,7 +71,7 @@ final class BackupInput extends InputStream {
         return cutShort && (isStandardInput() || !Files.isRegularFile(path));
     }
 
-    /** What the user is told of a restore that has failed. */
+    /** Returns the exception that reports a failed restore to the user. */
     CommandFailedException failure(Exception cause) {
         return new CommandFailedException(GroupTable.visible(
                 name() + ": " + (cutShort ? "nothing was restored: " + earlyEnd() : cause.getMessage())));

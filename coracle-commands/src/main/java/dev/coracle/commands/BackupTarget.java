@@ -17,11 +17,11 @@ import java.util.Objects;
 import java.util.UUID;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Where a backup goes: a new file, a named pipe, or the standard output. */
+/** Writes a backup to its destination: a new file, a named pipe or standard output. */
 final class BackupTarget {
     private static final int FILE_ATTEMPTS = 3;
 
-    /** {@code S_IFMT} and {@code S_IFIFO} of stat(2). */
+    /** The file type mask {@code S_IFMT} of stat(2). The next constant is {@code S_IFIFO}, the type of a named pipe. */
     private static final int TYPE_MASK = 0xf000;
 
     private static final int TYPE_PIPE = 0x1000;
@@ -29,7 +29,7 @@ final class BackupTarget {
     private final CommandSpec command;
     private final Source source;
 
-    /** Makes a backup. */
+    /** Produces a backup and writes it to a stream. */
     interface Source {
         void writeTo(OutputStream out) throws IOException, StartException, StorageException;
     }
@@ -39,7 +39,11 @@ final class BackupTarget {
         this.source = source;
     }
 
-    /** @param repeatable whether another attempt may succeed after one has failed halfway */
+    /**
+     * Writes the backup to the given path, or to standard output if the path is {@code -}.
+     *
+     * @param repeatable whether a backup to a file is worth retrying after it has failed halfway
+     */
     void write(Path path, boolean repeatable) throws IOException, StartException, StorageException {
         if (path.toString().equals("-")) {
             writeStandardOutput();
@@ -63,7 +67,7 @@ final class BackupTarget {
                     "the standard output is a terminal, which would damage the backup: redirect it, and give docker, kubectl or ssh no -t");
         }
         PrintStream out = System.out;
-        // An application that mounts this command may log to the standard output.
+        // The application that embeds this command may log to standard output, which would corrupt the backup.
         System.setOut(System.err);
         try {
             writeStream("standard output", new CheckedOutput(out));
@@ -83,7 +87,7 @@ final class BackupTarget {
         }
     }
 
-    /** Makes one attempt, since a stream cannot begin again. */
+    /** Writes the backup to a stream. There is no retry, because a stream cannot be rewound. */
     private void writeStream(String name, OutputStream stream) throws IOException, StartException, StorageException {
         Progress out = new Progress(stream, command.commandLine().getErr());
         try (out) {
@@ -95,7 +99,10 @@ final class BackupTarget {
         Work.note(command, name + ": " + out.writtenBytes() + " bytes");
     }
 
-    /** Writes a file that is there whole or not at all, and that the owner alone may read, as a data directory. */
+    /**
+     * Writes the backup to a new file atomically, through a temporary file. Like a data directory, the file is readable
+     * only by its owner.
+     */
     private void writeFile(Path file, int attempts) throws IOException, StartException, StorageException {
         if (Files.exists(file)) {
             throw new CommandFailedException(file + " is there: name another file, or move it away");
@@ -107,7 +114,7 @@ final class BackupTarget {
         Disk disk = new FileDisk();
         Path unfinished = folder.resolve(
                 file.getFileName() + "." + Long.toHexString(UUID.randomUUID().getLeastSignificantBits()) + ".tmp");
-        // SIGTERM runs no finally block.
+        // Finally blocks do not run on SIGTERM.
         unfinished.toFile().deleteOnExit();
         try {
             try (DiskFile created = disk.open(unfinished, Disk.Mode.CREATE_NEW)) {
@@ -121,10 +128,13 @@ final class BackupTarget {
         }
     }
 
-    /** A member may fail in the middle. One that has met a damaged file then refuses at once, so that another is asked. */
+    /**
+     * Downloads the backup into the file, and retries if the sending member fails halfway. A member that has found a
+     * damaged file refuses the retry immediately, so another member is asked.
+     */
     private void fetch(Path file, int attempts) throws IOException, StartException, StorageException {
         for (int attempt = 1; ; attempt++) {
-            // Without CREATE, which could bring the file back while the process ends.
+            // Omit CREATE, which could recreate the file after the shutdown hook has deleted it.
             Progress out = new Progress(
                     Files.newOutputStream(file, StandardOpenOption.TRUNCATE_EXISTING),
                     command.commandLine().getErr());
@@ -140,7 +150,10 @@ final class BackupTarget {
         }
     }
 
-    /** Throws the failures that a {@link PrintStream} only records, and leaves it open. */
+    /**
+     * Wraps a {@link PrintStream} so that write errors are thrown instead of only recorded. Closing the wrapper leaves
+     * the stream open.
+     */
     private static final class CheckedOutput extends OutputStream {
         private final PrintStream out;
 
@@ -156,7 +169,7 @@ final class BackupTarget {
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
             out.write(bytes, offset, length);
-            // This also flushes.
+            // checkError also flushes the stream.
             if (out.checkError()) {
                 throw new IOException("writing failed: the reader has ended, or the disk is full");
             }

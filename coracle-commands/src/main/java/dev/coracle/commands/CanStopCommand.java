@@ -15,7 +15,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code cluster can-stop}. */
+/**
+ * The {@code cluster can-stop} command, which checks whether a member or host can be stopped without any group losing
+ * its majority.
+ */
 @Command(
         name = "can-stop",
         description = "Tells whether every group keeps a majority that can commit without a member or host.",
@@ -66,7 +69,10 @@ final class CanStopCommand extends ClusterOperations.Operation {
         return refusals.isEmpty() ? 0 : 1;
     }
 
-    /** Repeats a request that fails, as it may while members restart. */
+    /**
+     * Sends a request and returns its result, retrying after a failure for as long as {@code again} returns true.
+     * Requests may fail while members restart.
+     */
     static <T> T ask(Supplier<CompletableFuture<T>> request, BooleanSupplier again) {
         while (true) {
             try {

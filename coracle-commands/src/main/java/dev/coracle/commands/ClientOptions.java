@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options of a command's client, apart from its addresses. */
+/** The command-line options that configure a client's cluster name and TLS. The addresses are a separate option. */
 final class ClientOptions {
     @Option(
             names = "--cluster-name",

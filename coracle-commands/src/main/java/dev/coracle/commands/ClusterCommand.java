@@ -28,7 +28,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The command {@code cluster}: for operators of a cluster, whatever application it runs. */
+/**
+ * The picocli command {@code cluster}, with which operators inspect, change, back up and restore a cluster. It works
+ * with any application's state machine.
+ */
 @Command(
         name = "cluster",
         description = "Takes care of clusters, whatever application they run.",
@@ -70,7 +73,7 @@ public final class ClusterCommand implements Runnable {
     @Spec
     private CommandSpec spec;
 
-    /** The command with all below it. */
+    /** Creates the command with all its subcommands. */
     public ClusterCommand() {}
 
     @Override
@@ -107,7 +110,9 @@ public final class ClusterCommand implements Runnable {
         });
     }
 
-    /** What a backup is made of. */
+    /**
+     * The options that select the source of a backup: a running cluster, or the data directories of stopped members.
+     */
     static final class Origin {
         @Option(
                 names = "--at",
@@ -149,7 +154,10 @@ public final class ClusterCommand implements Runnable {
             }
         }
 
-        /** Opens the remaining directories, each within the one before. */
+        /**
+         * Opens the remaining host directories recursively, so that each one is closed again, and writes the backup
+         * once all are open.
+         */
         private void backupStopped(List<StoppedHost> open, OutputStream out, BackupOptions options)
                 throws IOException, StartException, StorageException {
             if (open.size() == directories.size()) {
@@ -173,7 +181,8 @@ public final class ClusterCommand implements Runnable {
                 try {
                     client.backup(out);
                 } catch (IOException e) {
-                    // Hosts refuse that request, before anything is written.
+                    // Hosts refuse a single-group backup request before anything is written, so retry with a host
+                    // client.
                     if (!RunningCluster.areHosts(client) && !Phrase.IS_HOST.isIn(e.getMessage())) {
                         throw e;
                     }
@@ -191,7 +200,7 @@ public final class ClusterCommand implements Runnable {
                     List<String> doubts = new ArrayList<>();
                     List<String> existing = GroupChoice.existing(hosts, doubts::add);
                     if (doubts.isEmpty()) {
-                        // Refuses a name that stands for no group.
+                        // Throws if a name in --without matches no group.
                         options.keep(existing);
                     }
                 }
@@ -201,7 +210,7 @@ public final class ClusterCommand implements Runnable {
         }
     }
 
-    /** How a backup is made. */
+    /** The options of {@code cluster backup}: the groups to leave out, the timeout and the client settings. */
     static final class BackupOptions {
         @Spec(Spec.Target.MIXEE)
         private CommandSpec command;

@@ -34,11 +34,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The commands below {@code cluster} that talk to a running cluster. */
+/** The subcommands of {@code cluster} that show and change the members of a running cluster. */
 final class ClusterOperations {
     private ClusterOperations() {}
 
-    /** A command about a running cluster. */
+    /** The base class of subcommands that connect to a running cluster with a {@code ClusterClient}. */
     @Command(
             mixinStandardHelpOptions = true,
             versionProvider = Version.class,
@@ -57,7 +57,7 @@ final class ClusterOperations {
                     () -> cluster.run(client -> run(client, spec.commandLine().getOut())));
         }
 
-        /** Does the command's work, and returns the exit status. */
+        /** Runs the subcommand and returns its exit status. */
         abstract int run(ClusterClient client, PrintWriter out) throws IOException;
     }
 
@@ -85,7 +85,10 @@ final class ClusterOperations {
             return problems.isEmpty() ? 0 : 1;
         }
 
-        /** A risky layout of zones is no fault, so it does not affect the exit status. */
+        /**
+         * Prints warnings about how replicas are spread over zones. A risky layout is not a failure, so it does not
+         * affect the exit status.
+         */
         private void printZoneAdvice(PrintWriter out) throws IOException {
             try (HostClient hosts = cluster.openHosts()) {
                 RunningCluster.await(hosts.placement())
@@ -93,7 +96,7 @@ final class ClusterOperations {
                         .warnings()
                         .forEach(advice -> out.println("advice: " + GroupTable.visible(advice)));
             } catch (CommandFailedException unknown) {
-                // Older hosts report no placement.
+                // Hosts that run an older version do not report their placement.
             }
         }
     }
@@ -238,9 +241,12 @@ final class ClusterOperations {
         }
     }
 
-    /** Changes something about one member, and lists the members afterwards. */
+    /** The base class of subcommands that apply a change to one member and then list the members. */
     abstract static class Change extends Operation {
-        /** How long a host may take to give up its replicas: as long as {@code HostClient.remove} allows by default. */
+        /**
+         * The time allowed for a host to hand over its replicas, which matches the default of
+         * {@code HostClient.remove}.
+         */
         private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(45);
 
         @Parameters(
@@ -269,7 +275,10 @@ final class ClusterOperations {
             return 0;
         }
 
-        /** Whether the member no longer votes afterwards. A host then leaves all its groups first. */
+        /**
+         * Returns whether this change takes away the member's vote. If so, a host must first leave all its groups,
+         * which takes longer.
+         */
         boolean takesVote() {
             return false;
         }
@@ -342,7 +351,7 @@ final class ClusterOperations {
                 }
                 Confirmation.allowCancel(out, yes || harm.isEmpty());
                 RunningCluster.await(hosts.removeLost(id));
-                // Older hosts know no obstacles.
+                // Hosts that run an older version do not report placement obstacles.
                 hosts.placement()
                         .thenApply(PlacementStatus::obstacles)
                         .exceptionally(unknown -> List.of())
@@ -458,7 +467,11 @@ final class ClusterOperations {
         }
     }
 
-    /** @param replaces the id of the member that is lost, if one is */
+    /**
+     * Prints the settings with which a new member joins the cluster.
+     *
+     * @param replaces the ID of the lost member that the new one replaces, or null
+     */
     private static void printJoin(
             ClusterClient client, List<Member> members, @Nullable String replaces, PrintWriter out) {
         List<String> addresses = members.stream().map(Member::address).toList();

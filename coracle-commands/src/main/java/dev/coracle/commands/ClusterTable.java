@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The members of a cluster as a table for people. */
+/** Formats the status reports of a cluster's members as a human-readable table. */
 final class ClusterTable {
     private static final int MAX_LIMITS = 20;
     private static final Pattern LIMIT_OF_EFFECTS = Pattern.compile("(.*: )?(pending events and messages|timers|keys)");
@@ -28,7 +28,7 @@ final class ClusterTable {
 
     private ClusterTable() {}
 
-    /** The lines of the table, its head first. */
+    /** Returns the lines of the table, starting with the header. */
     static List<String> lines(List<MemberReport> reports) {
         long commit = reports.stream().mapToLong(MemberReport::commit).max().orElse(0);
         List<List<String>> rows = new ArrayList<>();
@@ -38,12 +38,15 @@ final class ClusterTable {
         return align(rows);
     }
 
-    /** Whether any member counts its groups. */
+    /** Returns whether the members are hosts, which is the case if any of them reports group counts. */
     static boolean areHosts(List<MemberReport> reports) {
         return reports.stream().anyMatch(report -> report.groups().isKnown());
     }
 
-    /** A host's own indexes and leadership are those of the list of groups, and would be mistaken for the groups'. */
+    /**
+     * Returns the row for a host. It shows group counts instead of log indexes and leadership, which describe only the
+     * root group and would be mistaken for those of the application's groups.
+     */
     private static List<String> hostRow(MemberReport report) {
         Member host = report.member();
         GroupCounts groups = report.groups();
@@ -57,11 +60,11 @@ final class ClusterTable {
         return row;
     }
 
-    /** Pads the cells of some rows, of which the first is the head. */
+    /** Pads the cells so that the columns line up, and returns one line per row. The first row is the header. */
     static List<String> align(List<List<String>> rows) {
         int[] widths = new int[rows.get(0).size()];
         rows.forEach(row -> {
-            // What stands at the end of a shorter row may reach over the columns that it does not have.
+            // The last cell of a short row may span the remaining columns, so it does not affect the widths.
             int cells = row.size() == widths.length ? row.size() : row.size() - 1;
             for (int i = 0; i < cells; i++) {
                 widths[i] = Math.max(widths[i], row.get(i).length());
@@ -70,7 +73,7 @@ final class ClusterTable {
         return rows.stream().map(row -> line(row, widths)).toList();
     }
 
-    /** One line for each snapshot that is being sent. */
+    /** Returns one line for each snapshot transfer in progress. */
     static List<String> transfers(List<MemberReport> reports) {
         return reports.stream()
                 .flatMap(report -> report.transfers().stream()
@@ -80,7 +83,10 @@ final class ClusterTable {
                 .toList();
     }
 
-    /** One line for each limit of the state, as the member that has applied most reports it. Of hosts, which have different groups, the fullest. */
+    /**
+     * Returns one line for each size limit of the state, as reported by the member that has applied the most entries.
+     * Hosts have different groups, so for them it lists the limits that are closest to being reached.
+     */
     static List<String> usage(List<MemberReport> reports) {
         Map<String, Usage> byName = new LinkedHashMap<>();
         reports.stream()
@@ -99,7 +105,10 @@ final class ClusterTable {
                 .toList();
     }
 
-    /** Each group with effects has three limits, which matter only from a hundredth on. */
+    /**
+     * Returns whether to print a usage. Every group with effects has three limits of its own, and these are shown only
+     * when more than 1% is used.
+     */
     private static boolean isWorthALine(Usage usage) {
         return usage.usedBytes() > usage.limitBytes() / 100
                 || !LIMIT_OF_EFFECTS.matcher(usage.name()).matches();
@@ -155,7 +164,7 @@ final class ClusterTable {
         return "node " + Long.toUnsignedString(id);
     }
 
-    /** A duration in its two largest units. */
+    /** Formats a duration with its two largest units, such as {@code 3 h 5 min}. */
     static String duration(Duration duration) {
         List<String> parts = new ArrayList<>();
         parts.add(duration.toDays() + " d");
@@ -168,7 +177,7 @@ final class ClusterTable {
                 .collect(Collectors.joining(" "));
     }
 
-    /** A number of bytes as people read it, in the units of the settings. */
+    /** Formats a byte count in binary units, such as {@code 1.5 MiB}. */
     static String bytes(long bytes) {
         String[] units = {"B", "KiB", "MiB", "GiB", "TiB", "PiB"};
         double value = bytes;

@@ -1,6 +1,6 @@
 package dev.coracle.commands;
 
-/** A command could not do what was asked; the message is all that the user needs to see. */
+/** Thrown when a command-line command fails. The user sees only the message, without a stack trace. */
 final class CommandFailedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -9,13 +9,16 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Asks before something is done that cannot be undone by the same command. */
+/** Asks the user to confirm a destructive operation. */
 final class Confirmation {
     private static final int GRACE_SECONDS = 10;
 
     private Confirmation() {}
 
-    /** Gives a person at a terminal time to end the command. It asks nothing, since scripts run it without {@code --yes}, also at terminals. */
+    /**
+     * Waits ten seconds so that a user at a terminal can cancel with Ctrl-C, unless {@code yes} is set. It does not
+     * prompt, because scripts run these commands without {@code --yes}, even at terminals.
+     */
     @SuppressWarnings("SystemConsoleNull") // Java 22 to 24 always have a console, where a script merely waits.
     static void allowCancel(PrintWriter out, boolean yes) {
         out.flush();
@@ -32,7 +35,10 @@ final class Confirmation {
         }
     }
 
-    /** The line that the standard input has for an answer; null if there is none. A pipe may answer as well as a person. */
+    /**
+     * Prints a question and returns the next line of standard input, or null if there is none. The answer may come from
+     * a pipe.
+     */
     private static @Nullable String ask(String question) {
         System.err.print(question);
         System.err.flush();
@@ -44,10 +50,10 @@ final class Confirmation {
     }
 
     /**
-     * Has the directory's name typed, or ends the command.
+     * Asks the user to confirm by typing the directory's name, and fails the command if the answer does not match.
      *
-     * @param what will happen, as a sentence
-     * @param yes whether the user has agreed by an option
+     * @param what a sentence that describes what will happen
+     * @param yes whether the user has already confirmed with {@code --yes}
      */
     static void require(String what, Path directory, boolean yes) {
         require(
@@ -57,7 +63,10 @@ final class Confirmation {
                 yes);
     }
 
-    /** The same for another name, which {@code subject} describes. */
+    /**
+     * Asks the user to confirm by typing {@code name}, and fails the command if the answer does not match. The prompt
+     * describes the name as {@code subject}.
+     */
     static void require(String what, String subject, String name, boolean yes) {
         if (yes) {
             return;

@@ -3,7 +3,10 @@ package dev.coracle.commands;
 import dev.coracle.StoreRevisions;
 import picocli.CommandLine.Option;
 
-/** The options that {@code restore}, {@code restore-groups} and {@code recover} share. */
+/**
+ * The options shared by {@code restore}, {@code restore-groups} and {@code recover}, which control how events and store
+ * revisions continue afterward.
+ */
 final class Continuation {
     @Option(
             names = "--publish",

@@ -12,7 +12,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The command {@code describe}: what nodes have on disk, with the application's commands decoded, and what they say. */
+/**
+ * The picocli command {@code describe}, which prints a node's log and metadata from disk, or the state that a running
+ * node reports. The application's commands in the log are decoded.
+ */
 @Command(
         name = "describe",
         description = {
@@ -30,7 +33,11 @@ public final class DescribeCommand implements Runnable {
     @Spec
     private CommandSpec spec;
 
-    /** @param inspector decodes and prints the application's commands */
+    /**
+     * Creates the command with all its subcommands.
+     *
+     * @param inspector decodes and prints the application's commands
+     */
     public DescribeCommand(Inspector<?> inspector) {
         this.inspector = inspector;
     }

@@ -9,12 +9,15 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads durations such as {@code 250ms}, {@code 1.5s}, {@code 1h30m}, {@code 2d} or {@code PT5S}. A bare number is in seconds. */
+/**
+ * A picocli converter that parses durations such as {@code 250ms}, {@code 1.5s}, {@code 1h30m}, {@code 2d} or
+ * {@code PT5S}. A number without a unit means seconds.
+ */
 public final class DurationConverter implements ITypeConverter<Duration> {
     private static final String NUMBER = "\\+?[0-9]{1,19}(?:\\.[0-9]{1,9})?";
     private static final Pattern PART = Pattern.compile("\\G(" + NUMBER + ") ?(ms|s|min|m|h|d) ?");
 
-    /** Called by picocli. */
+    /** Creates the converter. Picocli calls this constructor. */
     public DurationConverter() {}
 
     @Override
@@ -30,7 +33,7 @@ public final class DurationConverter implements ITypeConverter<Duration> {
                     return Duration.ofNanos(nanos.toBigInteger().longValueExact());
                 }
             }
-            // Callers count in nanoseconds, so the value must fit.
+            // Callers convert the duration to nanoseconds, so check here that it fits in a long.
             return Duration.ofNanos(Duration.parse(text).toNanos());
         } catch (DateTimeParseException e) {
             throw new TypeConversionException('"' + text + "\" must be a duration such as 250ms, 5s, 2m or 1h");

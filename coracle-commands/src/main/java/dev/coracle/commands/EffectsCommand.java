@@ -16,7 +16,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code cluster effects}. */
+/**
+ * The {@code cluster effects} command, which shows pending events, messages and timers, and lets an operator release or
+ * discard those that are stuck.
+ */
 @Command(
         name = "effects",
         description = "Shows the pending events, messages and timers, and why they wait.",
@@ -87,7 +90,8 @@ final class EffectsCommand extends ClusterOperations.Operation {
                     "--group: name one group or shard, such as accounts/3, since each has its own ids and gaps");
         }
         try (HostClient hosts = cluster.openHosts()) {
-            // The search lets each sender know its gaps. Without it, the groups still tell all else.
+            // Searching for message gaps also tells each sending group about its own. If the search fails, the rest of
+            // the status is still available.
             hosts.gaps().handle((report, failure) -> report).join();
         }
         return groups.forEach(
@@ -111,11 +115,14 @@ final class EffectsCommand extends ClusterOperations.Operation {
         }
     }
 
-    /** Lists the gaps that a restore or a recovery has left. That has succeeded, so this never fails. */
+    /**
+     * Prints the gaps that a restore or recovery has left in the messages between groups. A failed search only prints a
+     * warning, because the restore or recovery itself has succeeded.
+     */
     static void warnOfGaps(HostClient hosts, PrintWriter out) {
         try {
             GapReport report = RunningCluster.await(hosts.gaps());
-            // The new groups may still be electing their leaders.
+            // Retry, because the new groups may still be electing their leaders.
             for (int tries = 1; tries < MAX_SEARCHES && !report.problems().isEmpty(); tries++) {
                 report = RunningCluster.await(hosts.gaps());
             }
@@ -144,7 +151,9 @@ final class EffectsCommand extends ClusterOperations.Operation {
                         out.println(GroupTable.visible("warning: " + group + " may have gaps: " + problem)));
     }
 
-    /** Tells the status afterwards, and returns whether the command has succeeded. */
+    /**
+     * Applies the requested changes to one group, prints its effects status, and returns whether the command succeeded.
+     */
     private boolean perform(EffectsControl effects, EffectId last, Consumer<String> lines) {
         if (topic != null) {
             if (RunningCluster.await(effects.status()).backlogs().stream()
@@ -153,7 +162,7 @@ final class EffectsCommand extends ClusterOperations.Operation {
                 throw new IllegalArgumentException("--drop: \"" + GroupTable.visible(topic)
                         + "\" has no pending events; without options, this command lists the topics that have");
             }
-            // A leader of level 7 does not count.
+            // A leader at format level 7 cannot count events.
             String count = effects.countEvents(topic, last)
                     .handle((number, failure) -> failure == null ? number.toString() : "an unknown number")
                     .join();
@@ -210,7 +219,10 @@ final class EffectsCommand extends ClusterOperations.Operation {
                 || (status.parked() == 0 && status.backlogs().stream().noneMatch(backlog -> fails(backlog, status)));
     }
 
-    /** The wait for a release is no failure, and messages wait briefly during each election. */
+    /**
+     * Returns whether a backlog indicates a failure. Waiting for {@code --release} does not, nor does a short delay of
+     * messages, which happens in every election.
+     */
     private static boolean fails(EffectsStatus.Backlog backlog, EffectsStatus status) {
         return !backlog.problem().isEmpty()
                 && !status.copyHeld()

@@ -16,11 +16,11 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 
-/** The option that restricts a command to some groups of hosts. */
+/** The {@code --group} option, which restricts a command to some of the groups in a cluster of hosts. */
 final class GroupChoice {
-    /** What a command does with one group. It throws {@link CommandFailedException} if that fails. */
+    /** An operation on one group, which throws {@link CommandFailedException} if it fails. */
     interface Action {
-        /** Returns whether all is well. */
+        /** Runs the operation on a group, and returns false if it found a problem. */
         boolean run(HostClient hosts, String group);
     }
 
@@ -32,7 +32,7 @@ final class GroupChoice {
             description = "On hosts: only this group, shard or set of shards.")
     private List<String> names = List.of();
 
-    /** Whether exactly one group is chosen. */
+    /** Returns whether {@code --group} selects exactly one group. */
     boolean isOneGroup(RunningCluster cluster) throws IOException {
         try (HostClient hosts = cluster.openHosts()) {
             return isGiven() && matching(existing(hosts, doubt -> {}), names).size() == 1;
@@ -43,7 +43,9 @@ final class GroupChoice {
         return !names.isEmpty();
     }
 
-    /** Whether the members are hosts. Refuses the option otherwise. */
+    /**
+     * Returns whether the cluster consists of hosts. Fails the command if it does not and {@code --group} was given.
+     */
     boolean appliesTo(ClusterClient client) {
         if (isGiven()) {
             RunningCluster.requireHosts(client, "--group");
@@ -52,12 +54,20 @@ final class GroupChoice {
         return RunningCluster.areHosts(client);
     }
 
-    /** Acts on the chosen groups, or on all, one after the other. One that fails keeps no other from its turn. */
+    /**
+     * Runs the action on each selected group, or on all groups if none is selected, and returns the exit status. A
+     * failure in one group does not stop the others.
+     */
     int forEach(RunningCluster cluster, PrintWriter out, Action action) throws IOException {
         return forEach(cluster, 0, out, action);
     }
 
-    /** The same for the groups that run on a host, unless that is 0. One that is named itself is never left out. */
+    /**
+     * Runs the action on each selected group that has a replica on the given host, and returns the exit status. A group
+     * that {@code --group} names exactly is always included.
+     *
+     * @param host the host's ID, or 0 for any host
+     */
     int forEach(RunningCluster cluster, long host, PrintWriter out, Action action) throws IOException {
         try (HostClient hosts = cluster.openHosts()) {
             List<PlacementStatus.Group> groups =
@@ -83,7 +93,10 @@ final class GroupChoice {
         }
     }
 
-    /** The names of the groups that have been created. {@code doubts} is told if some may be missing. */
+    /**
+     * Returns the names of all groups that have been created. If the list may be incomplete, passes a warning to
+     * {@code doubts}.
+     */
     static List<String> existing(HostClient hosts, Consumer<String> doubts) {
         return groups(hosts, doubts).stream().map(PlacementStatus.Group::name).toList();
     }
@@ -113,7 +126,10 @@ final class GroupChoice {
         }
     }
 
-    /** The groups that some names stand for. The name of a set stands for all its shards. */
+    /**
+     * Returns the groups that match the given names, where the name of a shard set matches all its shards. Fails the
+     * command if a name matches no group.
+     */
     static List<String> matching(Collection<String> groups, List<String> names) {
         for (String name : names) {
             if (groups.stream().noneMatch(group -> isMeant(group, name))) {

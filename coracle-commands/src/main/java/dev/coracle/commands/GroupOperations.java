@@ -15,11 +15,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The commands below {@code cluster} that concern the groups of running hosts. */
+/** The subcommands of {@code cluster} that list, balance and restart the groups of running hosts. */
 final class GroupOperations {
     private GroupOperations() {}
 
-    /** A command about running hosts. */
+    /** The base class of subcommands that connect to running hosts with a {@code HostClient}. */
     @Command(
             mixinStandardHelpOptions = true,
             versionProvider = Version.class,
@@ -59,7 +59,7 @@ final class GroupOperations {
             });
         }
 
-        /** Does the command's work, and returns the exit status. */
+        /** Runs the subcommand and returns its exit status. */
         abstract int run(HostClient hosts, PrintWriter out);
     }
 

@@ -19,12 +19,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What all hosts say about their groups. No single host knows enough: each sees only its own replicas. */
+/**
+ * The status of the groups, collected from all hosts and merged. All hosts must be asked, because each one sees only
+ * its own replicas.
+ */
 final class GroupSurvey {
     static final String INCOMPLETE =
             "groups that run only on silent hosts are left out, since the placement is unknown: ";
 
-    /** One host's view of a group. */
+    /** The status of a group as one host reports it. */
     record Replica(Member host, GroupStatus status) {
         boolean leads() {
             return status.leader() == host.id();
@@ -38,7 +41,10 @@ final class GroupSurvey {
             return ClusterTable.name(host.id()) + ": " + text;
         }
 
-        /** A learner may have no replica, and then reports it as starting. */
+        /**
+         * Returns whether this replica should be running but is not. A learner host may have no replica at all and
+         * reports that as starting, which does not count.
+         */
         boolean isMissing() {
             return status.state() == GroupStatus.State.STOPPED
                     || (status.state() == GroupStatus.State.STARTING && host.role() != Member.Role.LEARNER);
@@ -50,7 +56,7 @@ final class GroupSurvey {
     private final List<String> silences = new ArrayList<>();
     private final Map<String, List<Replica>> replicas = new TreeMap<>();
 
-    /** The groups in the placement; empty if that was not told. */
+    /** The groups listed in the placement, or an empty list if the placement could not be fetched. */
     private List<PlacementStatus.Group> placed = List.of();
 
     GroupSurvey(List<Member> hosts) {
@@ -58,15 +64,18 @@ final class GroupSurvey {
     }
 
     /**
-     * Asks all hosts at once.
+     * Queries all hosts concurrently and returns the combined result.
      *
-     * @param name the only group or set of shards of interest; null for all
+     * @param name the group or shard set to include, or null for all groups
      */
     static GroupSurvey ask(HostClient client, @Nullable String name) {
         return ask(client, name, client.placement());
     }
 
-    /** The same with a placement that was asked for already. Without it, the survey has the groups of the hosts that answer. */
+    /**
+     * Queries all hosts concurrently, using a placement request that is already in flight. If that request fails, the
+     * survey covers only the groups on the hosts that respond.
+     */
     static GroupSurvey ask(HostClient client, @Nullable String name, CompletableFuture<PlacementStatus> placement) {
         GroupSurvey survey = new GroupSurvey(RunningCluster.await(client.members()));
         Map<Member, CompletableFuture<HostStatus>> calls = new LinkedHashMap<>();
@@ -113,7 +122,7 @@ final class GroupSurvey {
         return hosts;
     }
 
-    /** Null if the host gave no status. */
+    /** Returns the status that a host reported, or null if it reported none. */
     @Nullable
     HostStatus answer(Member host) {
         return answers.get(host);
@@ -123,7 +132,10 @@ final class GroupSurvey {
         return replicas.getOrDefault(name, List.of());
     }
 
-    /** The hosts that vote in each group. Where no replica tells, they are all that have one. */
+    /**
+     * Returns the IDs of each group's voters. If no replica reports the voters, all hosts that have a replica according
+     * to the placement are used.
+     */
     Map<String, List<Long>> voters() {
         Map<String, List<Long>> voters = new TreeMap<>();
         placed.forEach(group -> voters.put(group.name(), group.hosts()));
@@ -133,7 +145,10 @@ final class GroupSurvey {
         return voters;
     }
 
-    /** Each group as its leader sees it, but with the problems, warnings and delays of the other replicas too. */
+    /**
+     * Returns the status of each group as its leader sees it, combined with the problems, warnings and lag of the other
+     * replicas.
+     */
     List<GroupStatus> groups() {
         return replicas.values().stream().map(this::merge).toList();
     }
@@ -175,7 +190,10 @@ final class GroupSurvey {
                         .orElse(""));
     }
 
-    /** A voter whose machine hangs still stores entries, so its leader counts it. But it could not take over. */
+    /**
+     * Returns how many more voters can fail when those with a hung state machine count as failed. The leader still
+     * counts such a voter, because it stores entries, but it could not take over.
+     */
     private static int spareMachines(List<Long> voters, List<Replica> replicas) {
         long hung = replicas.stream()
                 .filter(replica -> voters.contains(replica.host.id())
@@ -185,8 +203,9 @@ final class GroupSurvey {
     }
 
     /**
-     * Returns the named leader if it says so itself, or if its host gives no status while a voter names it, and otherwise 0. A
-     * replica that does not vote never campaigns, so it goes on naming a leader that has long stepped down.
+     * Returns {@code named} if that host is confirmed as the leader, and otherwise 0. It is confirmed if it reports
+     * leading, or if it did not respond and a voter names it. Non-voters are ignored: they never campaign, so they keep
+     * naming a leader that stepped down long ago.
      */
     private long confirmedLeader(long named, List<Replica> replicas) {
         boolean answered = answers.keySet().stream().anyMatch(host -> host.id() == named);
@@ -201,7 +220,10 @@ final class GroupSurvey {
         return groups().stream().filter(condition).count();
     }
 
-    /** What is wrong, a sentence each. With one or two voters it is normal to tolerate no failure. */
+    /**
+     * Returns one sentence for each problem found. Tolerating no failure is not a problem for a group with only one or
+     * two voters.
+     */
     List<String> problems() {
         List<String> problems = new ArrayList<>(silences);
         addCount("groups without a leader", group -> group.leader() == 0, problems);
@@ -225,7 +247,10 @@ final class GroupSurvey {
         return problems;
     }
 
-    /** A host does not list a group that runs on other hosts only. */
+    /**
+     * Returns the IDs of the voting hosts that have a replica of the group. A host reports only the groups that run on
+     * it.
+     */
     private List<Long> votingHostsOf(GroupStatus group) {
         return replicas(group.name()).stream()
                 .map(Replica::host)

@@ -24,7 +24,11 @@ final class GroupTable {
 
     private GroupTable() {}
 
-    /** @param name the group whose replicas are listed; null for the hosts and the worst groups */
+    /**
+     * Formats the survey as human-readable tables and returns their lines.
+     *
+     * @param name the group whose replicas to list, or null to list the hosts and the least healthy groups
+     */
     static List<String> lines(GroupSurvey survey, @Nullable String name) {
         List<String> lines = new ArrayList<>();
         List<List<String>> rows = new ArrayList<>();
@@ -64,7 +68,7 @@ final class GroupTable {
         return lines.stream().map(GroupTable::visible).toList();
     }
 
-    /** The texts that are too long for a table. */
+    /** Returns the group's problem and warning messages, which are too long for a table cell. */
     private static Stream<String> details(GroupStatus group) {
         return Stream.of(group.problem().stream(), group.warnings().stream(), Stream.of(group.unreadyReason()))
                 .flatMap(texts -> texts)
@@ -112,7 +116,11 @@ final class GroupTable {
         return List.of(values).stream().map(Object::toString).toList();
     }
 
-    /** @param name the group whose replicas are listed too, or null */
+    /**
+     * Formats the survey as a JSON object.
+     *
+     * @param name a group whose replicas to include as well, or null
+     */
     static String json(GroupSurvey survey, @Nullable String name) {
         ObjectNode json = new ObjectMapper().createObjectNode();
         ArrayNode hosts = json.putArray("hosts");
@@ -161,7 +169,10 @@ final class GroupTable {
         return value.name().toLowerCase(Locale.ROOT);
     }
 
-    /** Escapes the characters by which a text, such as the message of a state machine's exception, could control a terminal. */
+    /**
+     * Escapes control characters, so that a text such as a state machine's exception message cannot manipulate the
+     * terminal.
+     */
     static String visible(String text) {
         return INVISIBLE
                 .matcher(text)

@@ -19,7 +19,10 @@ import java.util.TreeMap;
 
 /** Verifies the files of a host, which may be running, and names the groups that are damaged. */
 final class HostCheck {
-    /** A running host deletes files, so only what is found this often in a row counts as damage. */
+    /**
+     * The number of consecutive checks that must find the same group damaged before it is reported. A running host
+     * deletes files, which can look like damage.
+     */
     private static final int ATTEMPTS = 3;
 
     private record Damage(String text, boolean stops) {}
@@ -28,7 +31,7 @@ final class HostCheck {
     private final Path directory;
     private final Map<Path, String> names = new TreeMap<>();
 
-    /** The keys that every attempt has found damaged. */
+    /** The groups that every attempt so far has found damaged, by their storage key. */
     private final Map<Long, Damage> damaged = new TreeMap<>();
 
     private HostCheck(Disk disk, Path directory) {
@@ -36,7 +39,7 @@ final class HostCheck {
         this.directory = directory;
     }
 
-    /** Verifies a host's directory. It is usable if the host and all its replicas would start. */
+    /** Verifies a host's data directory. The report calls it usable if the host and all its replicas would start. */
     static WalVerify.Report verify(Disk disk, Path directory) {
         return new HostCheck(disk, directory).run();
     }

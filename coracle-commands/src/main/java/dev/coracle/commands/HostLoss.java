@@ -8,11 +8,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Tells what the removal of a lost host means for its groups. */
+/** Determines which groups would lose their majority if a lost host were removed. */
 final class HostLoss {
     private HostLoss() {}
 
-    /** A line for each kind of harm, with all its groups; empty if each keeps a majority that answers. */
+    /**
+     * Returns one line for each kind of consequence, listing the affected groups. The list is empty if every group
+     * keeps a responsive majority.
+     */
     static List<String> lines(long lost, GroupSurvey survey) {
         Set<Long> left = new HashSet<>();
         Set<Long> answering = new HashSet<>();

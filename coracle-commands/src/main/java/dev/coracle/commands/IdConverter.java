@@ -3,7 +3,7 @@ package dev.coracle.commands;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads a member's id, and explains the usual mistake of giving its address. */
+/** Parses a member ID. The error message addresses the common mistake of passing an address instead. */
 final class IdConverter implements ITypeConverter<Long> {
     @Override
     public Long convert(String text) {

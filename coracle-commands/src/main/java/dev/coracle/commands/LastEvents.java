@@ -4,7 +4,10 @@ import dev.coracle.effects.LastEvent;
 import java.io.PrintWriter;
 import java.util.function.Consumer;
 
-/** Prints the last events of a restore or a recovery, after a line that says what their successors wait for. */
+/**
+ * Prints the last event of each state that is restored or recovered. Unless {@code --publish} was given, it first
+ * explains that publishing is on hold until the operator releases it.
+ */
 final class LastEvents implements Consumer<LastEvent> {
     private final PrintWriter out;
     private boolean owesAdvice;

@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands below {@code cluster} that create, delete, repair, recover and restore the groups of running hosts. */
+/** The subcommands of {@code cluster} that create, delete, repair and restore the groups of running hosts. */
 final class LifeOperations {
     static final String YES = "Does not ask; needed where nobody can answer.";
 

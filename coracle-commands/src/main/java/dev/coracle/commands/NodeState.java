@@ -11,11 +11,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 
-/** The state of a running node, as raftify's service tells it. */
+/** Fetches and formats the debug state of a running node, using the RPC that raftify defines for it. */
 final class NodeState {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
-    /** The parts of the answer, by the titles that raftify gives them. */
+    /** Maps each section of the JSON response to the title that raftify prints for it. */
     private static final Map<String, String> TITLES = new LinkedHashMap<>();
 
     static {
@@ -26,7 +26,7 @@ final class NodeState {
 
     private NodeState() {}
 
-    /** Asks a node; returns a JSON object. */
+    /** Requests the debug state from the node at the given address, and returns it as a JSON object. */
     static String ask(String address, ChannelCredentials credentials) throws IOException {
         try (GrpcClient client = GrpcClient.open(0, credentials)) {
             return client.raftService(address).debugNode(PATIENCE).join().resultJson();
@@ -36,7 +36,7 @@ final class NodeState {
         }
     }
 
-    /** The answer for people: a title and its values, part after part. */
+    /** Formats the JSON response as human-readable sections, each with a title and its values. */
     static String text(String json) throws IOException {
         JsonNode state;
         try {

@@ -24,21 +24,26 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
 /**
- * Gives a command the options that its arguments lack from the environment: {@code --data-dir} is also {@code
- * CORACLE_DATA_DIR}. An argument wins over a variable, and an empty variable counts as none. Two variables for options that exclude
- * each other are refused. An option with several names has a variable for each, and the first name wins. Set it as a command's
- * {@code preprocessor}.
+ * A picocli preprocessor that reads missing options from environment variables. For example, {@code --data-dir} can be
+ * set with {@code CORACLE_DATA_DIR}. To use it, set it as a command's {@code preprocessor}.
+ *
+ * <p>A command-line argument takes precedence over a variable, and an empty variable is ignored. Setting variables for
+ * two mutually exclusive options is an error. An option with several names has a variable for each name, and the first
+ * name takes precedence.
  */
 public class OptionsFromEnvironment implements IParameterPreprocessor {
     private static final Pattern OPTION = Pattern.compile("(?<![\\w-])--[\\w-]+");
 
-    /** Where each option that was no argument came from. */
+    /** The source of each option that was not given on the command line, by option name. */
     private final Map<String, String> sources = new LinkedHashMap<>();
 
-    /** For each name of an option that is set, the name by which it was set. */
+    /** Maps every name of an option that is set to the name that was actually used. */
     private Map<String, String> usedNames = Map.of();
 
-    /** Made by picocli, as the annotation of a command asks for it. */
+    /**
+     * Creates the preprocessor. Picocli calls this constructor for a command that names the class as its
+     * {@code preprocessor}.
+     */
     public OptionsFromEnvironment() {}
 
     @Override
@@ -55,7 +60,8 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
     }
 
     /**
-     * Refuses arguments that Java could not decode, such as a key with an accent in a process without a UTF-8 locale.
+     * Checks that Java could decode all arguments. Decoding fails, for example, for an accented character in a process
+     * without a UTF-8 locale.
      *
      * @throws ParameterException if an argument contains the replacement character U+FFFD
      */
@@ -71,28 +77,36 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
         }
     }
 
-    /** The variable of an option. */
+    /**
+     * Returns the name of the environment variable for an option, such as {@code CORACLE_DATA_DIR} for
+     * {@code --data-dir}.
+     */
     public static String variable(String option) {
         return "CORACLE_" + option.replaceFirst("^--", "").replace('-', '_').toUpperCase(Locale.ROOT);
     }
 
     /**
-     * Where an option is looked up at last, by its name with two dashes; null for one that is not there. By default nowhere.
+     * Returns a fallback lookup for options that neither the arguments nor the environment set. Override this method to
+     * read a configuration file, for example. The lookup takes an option's name, including the two dashes, and returns
+     * its value or null. The default lookup always returns null.
      *
-     * @param known the value of an option by arguments and environment, or null
+     * @param known returns the value that the arguments or the environment give an option, or null
      */
     protected UnaryOperator<@Nullable String> more(CommandSpec command, UnaryOperator<@Nullable String> known) {
         return name -> null;
     }
 
-    /** Where {@link #more} finds an option, such as a file and a key, for errors. */
+    /**
+     * Describes where the lookup returned by {@link #more} finds an option, such as a file name and a key. The text
+     * appears in error messages.
+     */
     protected String placeOf(String option) {
         return "the setting for " + option;
     }
 
     /**
-     * Adds to an error's text where the options that it names were set, unless they were arguments. An option with several names
-     * is called as it was set.
+     * Returns an error message with a note on the source of each option that it mentions and that was not given on the
+     * command line. An option with several names is referred to by the name that was used to set it.
      */
     public String withSources(String error) {
         String text = OPTION.matcher(error)
@@ -107,9 +121,9 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
         return text + notes;
     }
 
-    /** The options of one call of a command. */
+    /** The options of a single command invocation. */
     private static final class Options {
-        /** The next argument is the last element. */
+        /** Picocli's stack of arguments, in reverse order: the last element is parsed first. */
         private final List<String> arguments;
 
         private final CommandSpec command;
@@ -121,7 +135,7 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
             inOrder().forEach(argument -> given.add(argument.split("=", 2)[0]));
         }
 
-        /** The arguments that may be options. */
+        /** Returns the arguments before {@code --} in command-line order. Only these can be options. */
         private List<String> inOrder() {
             List<String> ordered = new ArrayList<>(arguments);
             Collections.reverse(ordered);
@@ -129,7 +143,7 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
             return end < 0 ? ordered : ordered.subList(0, end);
         }
 
-        /** What an option was set to, or null. */
+        /** Returns the value of an option, or null if it is not set. */
         @Nullable
         String value(@Nullable String name) {
             String used = usedNames().getOrDefault(name, name);
@@ -163,7 +177,10 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
                     .toList();
         }
 
-        /** Adds the options that earlier sources have left open, and returns their places by their names. */
+        /**
+         * Adds the options that are still unset and for which {@code source} has a value. Returns a description of
+         * where each added option came from, by option name.
+         */
         Map<String, String> complete(UnaryOperator<@Nullable String> source, UnaryOperator<String> place) {
             List<OptionSpec> open = command.options().stream()
                     .filter(option -> !option.usageHelp() && !option.versionHelp())
@@ -173,12 +190,12 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
             for (OptionSpec option : open) {
                 for (String name : longNames(option)) {
                     String value = source.apply(name);
-                    // A flag that is off does not contradict its alternative.
+                    // A flag set to false does not conflict with a mutually exclusive option, so skip it.
                     boolean redundant = option.typeInfo().isBoolean()
                             && "false".equalsIgnoreCase(value)
                             && isExcluded(option, command.argGroups());
                     if (value != null && !value.isEmpty() && !redundant && !isGiven(option)) {
-                        // The parser refuses options that exclude each other.
+                        // If two added options are mutually exclusive, picocli reports the error.
                         arguments.add(name + "=" + value);
                         given.add(name);
                         added.put(name, place.apply(name));
@@ -188,7 +205,7 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
             return added;
         }
 
-        /** Tells whether an option is set already, or another one that it does not go with. */
+        /** Returns whether the option, or one that is mutually exclusive with it, is already set. */
         private boolean isExcluded(OptionSpec option, List<ArgGroupSpec> groups) {
             if (isGiven(option)) {
                 return true;

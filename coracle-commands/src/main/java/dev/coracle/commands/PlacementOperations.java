@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands below {@code cluster} that concern the places of replicas. */
+/** The subcommands of {@code cluster} that show and change which hosts hold the replicas of each group. */
 final class PlacementOperations {
     private PlacementOperations() {}
 
@@ -92,7 +92,8 @@ final class PlacementOperations {
                     out.println(ClusterTable.name(id) + " has no replicas any more");
                     return 0;
                 } catch (CommandFailedException unfinished) {
-                    // Large states take longer than one request may.
+                    // Moving large replicas can outlast the request timeout, so keep waiting while moves are in
+                    // progress.
                     PlacementStatus status = RunningCluster.await(hosts.placement());
                     PlacementStatus.Host host = status.hosts().stream()
                             .filter(each -> each.id() == id)

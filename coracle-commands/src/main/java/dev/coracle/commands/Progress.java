@@ -8,7 +8,7 @@ import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A stream that tells now and then how much has gone through it. */
+/** An output stream that prints the number of bytes written so far, at most once every five seconds. */
 final class Progress extends FilterOutputStream {
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -26,12 +26,15 @@ final class Progress extends FilterOutputStream {
         return written;
     }
 
-    /** Tells whether something was written, and no write has failed. */
+    /** Returns whether at least one byte was written and no write has failed. */
     boolean isIntactAndNotEmpty() {
         return written > 0 && failure == null;
     }
 
-    /** The failure of a write, if there was one, and otherwise the one given. The writer may blame what it was writing. */
+    /**
+     * Returns the exception of a failed write, or {@code reported} if no write has failed. The code that produced the
+     * data may have wrongly blamed its own source for a write error.
+     */
     IOException failureOr(IOException reported) {
         return failure == null ? reported : failure;
     }

@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options by which {@link ClusterCommand} reaches a cluster, as a mixin for commands that talk to its state machine. */
+/**
+ * A picocli mixin with the connection options of {@link ClusterCommand}: addresses, cluster name and TLS files. Use it
+ * in an application's own commands that connect to the cluster.
+ */
 public final class RaftClientOptions {
     @Option(
             names = "--at",
@@ -30,13 +33,15 @@ public final class RaftClientOptions {
     @Mixin
     private TlsOptions tls;
 
-    /** Made by picocli. */
+    /** Creates the options. Picocli calls this constructor. */
     public RaftClientOptions() {}
 
     /**
-     * Reads the files of TLS, and returns what sets up a client.
+     * Reads the TLS files and returns a function that applies these options to a client builder.
      *
-     * @throws IllegalArgumentException if an option is missing that another one needs
+     * @throws IOException if a TLS file cannot be loaded
+     * @throws IllegalArgumentException if an option requires another one that is missing, or names a file that is
+     *     missing or unreadable
      */
     public Consumer<RaftClient.Builder<?, ?>> settings() throws IOException {
         ChannelCredentials credentials = tls.credentials();
@@ -48,7 +53,13 @@ public final class RaftClientOptions {
         };
     }
 
-    /** The same for a client of hosts. */
+    /**
+     * Reads the TLS files and returns a builder for a {@link HostClient} with these options applied.
+     *
+     * @throws IOException if a TLS file cannot be loaded
+     * @throws IllegalArgumentException if an option requires another one that is missing, or names a file that is
+     *     missing or unreadable
+     */
     public HostClient.Builder hosts() throws IOException {
         HostClient.Builder client = HostClient.builder().addresses(addresses).tls(tls.credentials());
         return clusterName == null ? client : client.clusterName(clusterName);

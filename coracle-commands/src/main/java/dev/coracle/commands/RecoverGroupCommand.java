@@ -16,7 +16,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code cluster recover-group}. */
+/**
+ * The {@code cluster recover-group} command, which rebuilds groups that have lost their majority from their best
+ * surviving replicas.
+ */
 @Command(
         name = "recover-group",
         description =
@@ -66,7 +69,10 @@ final class RecoverGroupCommand extends GroupOperations.Operation {
         recover(hosts, plan, new LastEvents(out, false), out);
     }
 
-    /** A group that is refused keeps no other from its recovery. Returns whether none was. */
+    /**
+     * Recovers all groups that have no leader, and returns whether every recovery succeeded. A failure in one group
+     * does not stop the others.
+     */
     private boolean recoverAll(HostClient hosts, PrintWriter out) {
         List<String> leaderless = RunningCluster.await(hosts.placement()).groups().stream()
                 .filter(group -> group.leader() == 0)

@@ -5,7 +5,10 @@ import java.io.PrintWriter;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code cluster require}. */
+/**
+ * The {@code cluster require} command, which finalizes an upgrade by raising the format level or application version
+ * that all members must have.
+ */
 @Command(
         name = "require",
         description = "Ends an upgrade: the new rules begin, and older versions cannot start in this cluster any more.",

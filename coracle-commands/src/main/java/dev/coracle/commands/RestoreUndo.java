@@ -10,14 +10,23 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Makes a directory missing or empty again after a restore into it has failed. Created before the restore. */
+/**
+ * Cleans up after a failed restore, leaving the target directory missing or empty as it was before. An instance must be
+ * created before the restore begins.
+ */
 final class RestoreUndo {
     private static final String LOCK = "lock";
 
-    /** Keeps members from starting with a part of the data, and so is deleted after them. */
+    /**
+     * The marker file that keeps a member from starting with partly restored data. It is therefore deleted after the
+     * data.
+     */
     private static final String MARKER = "restoring";
 
-    /** What a restore writes before the end of its stream. Anything else was put there by somebody else. */
+    /**
+     * The files and directories that a restore may have written before its input ends. Anything else belongs to someone
+     * else and is not deleted.
+     */
     private static final List<String> PARTS = List.of("wal", "wal.synced", "log", "snap", "checkpoints", "groups");
 
     private final Disk disk = new FileDisk();
@@ -33,7 +42,10 @@ final class RestoreUndo {
                         && Directories.contents(disk, directory).isEmpty());
     }
 
-    /** Does nothing if the directory held something before, or another process has taken it over. */
+    /**
+     * Deletes what the failed restore wrote. Does nothing if the directory was not empty before, or if another process
+     * has locked it.
+     */
     void run() throws IOException {
         if (!wasEmpty || !isUnfinished()) {
             return;

@@ -13,9 +13,11 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options by which a command reaches a running cluster. */
+/**
+ * The command-line options for connecting to a running cluster, with helpers that open clients and wait for responses.
+ */
 final class RunningCluster {
-    /** What a command does with a cluster. */
+    /** An operation that uses a connected client and returns an exit status. */
     interface Task {
         int run(ClusterClient cluster) throws IOException;
     }
@@ -32,7 +34,7 @@ final class RunningCluster {
     @Mixin
     private ClientOptions client;
 
-    /** Connects, and does what the command is to do; returns its exit status. */
+    /** Opens a client, runs the task with it and returns the task's exit status. */
     int run(Task task) throws IOException {
         try (ClusterClient cluster = client.open(addresses)) {
             return task.run(cluster);
@@ -41,7 +43,7 @@ final class RunningCluster {
         }
     }
 
-    /** Opens a further client, whose requests may take longer. */
+    /** Opens an additional client with the given request timeout. */
     ClusterClient open(Duration requestTimeout) throws IOException {
         return client.builder(addresses).requestTimeout(requestTimeout).open();
     }
@@ -63,12 +65,16 @@ final class RunningCluster {
                 String.valueOf(e.getMessage()).replaceFirst("^address(es)?: ", "--at: "), e);
     }
 
-    /** Whether the members, which must have answered before, are hosts. */
+    /** Returns whether the cluster consists of hosts. The client must already have received a response from it. */
     static boolean areHosts(ClusterClient cluster) {
         return cluster.kind().map(ClusterKind::toString).orElse("").equals("host");
     }
 
-    /** Refuses a command or an option that only hosts know. */
+    /**
+     * Fails the command unless the cluster consists of hosts.
+     *
+     * @param what the subcommand or option that requires hosts, for the error message
+     */
     static void requireHosts(ClusterClient cluster, String what) {
         await(cluster.members());
         if (!areHosts(cluster)) {
@@ -76,7 +82,7 @@ final class RunningCluster {
         }
     }
 
-    /** Waits for an answer. */
+    /** Waits for a future and returns its result. A failure is rethrown as a {@link CommandFailedException}. */
     static <T extends @Nullable Object> T await(CompletableFuture<T> answer) {
         try {
             return answer.join();
@@ -86,7 +92,7 @@ final class RunningCluster {
         }
     }
 
-    /** A member by its id. */
+    /** Returns the member with the given ID, or fails the command if there is none. */
     static Member member(ClusterClient cluster, long id) {
         return member(await(cluster.members()), id);
     }

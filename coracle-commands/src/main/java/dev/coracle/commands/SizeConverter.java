@@ -8,17 +8,23 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Reads sizes such as {@code 4096}, {@code 64KiB}, {@code 256MiB} or {@code 1.5GiB} as bytes. {@code 256M}, {@code 256Mi} and
- * {@code 256MB} also mean 256 MiB, so that a size in Spring Boot's properties is the same size here.
+ * A picocli converter that parses sizes such as {@code 4096}, {@code 64KiB}, {@code 256MiB} or {@code 1.5GiB} into
+ * bytes. All units are binary, as in Spring Boot's properties: {@code 256M}, {@code 256Mi} and {@code 256MB} all mean
+ * 256 MiB.
  */
 public final class SizeConverter implements ITypeConverter<Long> {
-    /** A fraction needs a unit. The range, and so the sign, is checked by whoever takes the size. */
+    /**
+     * The syntax of a size, in which a fraction requires a unit. The code that uses the size checks its range and sign.
+     */
     private static final Pattern SIZE =
             Pattern.compile("([+-]?[0-9]{1,30}(?:\\.[0-9]{1,9}(?= ?[KMGT]))?)(?: ?B| ?([KMGT])I?B?)?");
 
-    /** The same for an option of the type {@code int}. */
+    /**
+     * A picocli converter that parses sizes like {@link SizeConverter}, for options of type {@code int}. It rejects
+     * sizes of 2 GiB or more.
+     */
     public static final class ToInt implements ITypeConverter<Integer> {
-        /** Called by picocli. */
+        /** Creates the converter. Picocli calls this constructor. */
         public ToInt() {}
 
         @Override
@@ -31,7 +37,7 @@ public final class SizeConverter implements ITypeConverter<Long> {
         }
     }
 
-    /** Called by picocli. */
+    /** Creates the converter. Picocli calls this constructor. */
     public SizeConverter() {}
 
     @Override

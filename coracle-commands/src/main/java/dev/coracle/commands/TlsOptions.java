@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** How a command reaches members that use TLS; their names are those of etcdctl. */
+/** The command-line options for connecting to members that use TLS. The options are named after those of etcdctl. */
 final class TlsOptions {
     @Option(
             names = "--cacert",
@@ -36,9 +36,10 @@ final class TlsOptions {
     private @Nullable Path passwordFile;
 
     /**
-     * The credentials for connections.
+     * Reads the TLS files and returns the channel credentials, which are plaintext if {@code --cacert} is not given.
      *
-     * @throws IllegalArgumentException if an option is missing that another one needs
+     * @throws IllegalArgumentException if an option requires another one that is missing, or names a file that is
+     *     missing or unreadable
      */
     ChannelCredentials credentials() throws IOException {
         if (authorities == null) {

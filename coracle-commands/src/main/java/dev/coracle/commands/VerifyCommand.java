@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The command {@code cluster verify}. */
+/** The {@code cluster verify} command, which compares digests of the members' states at the same log index. */
 @Command(
         name = "verify",
         description = "Compares the members' states at one index, and names those that differ. Stops nobody.",
@@ -37,7 +37,7 @@ final class VerifyCommand extends ClusterOperations.Operation {
         if (groups.appliesTo(client)) {
             return groups.forEach(cluster, out, (hosts, group) -> {
                 Verification result = RunningCluster.await(hosts.verify(group, timeout));
-                // The digests of hundreds of groups that agree would hide the one that does not.
+                // Omit the digests of groups that agree, since hundreds of them would hide a group that does not.
                 boolean brief = result.problems().isEmpty();
                 return report(result, brief, line -> out.println(group + ": " + GroupTable.visible(line)));
             });
@@ -45,7 +45,7 @@ final class VerifyCommand extends ClusterOperations.Operation {
         return report(RunningCluster.await(client.verify(timeout)), false, out::println) ? 0 : 1;
     }
 
-    /** Returns whether all members agree. */
+    /** Prints the result of a verification and returns whether all members agree. */
     private static boolean report(Verification result, boolean brief, Consumer<String> out) {
         if (!brief) {
             result.digests().forEach((id, digest) -> out.accept(ClusterTable.name(id) + "  " + digest));

@@ -3,7 +3,7 @@ package dev.coracle.commands;
 import dev.coracle.Raft;
 import picocli.CommandLine.IVersionProvider;
 
-/** The version of Coracle, which the manifest of its jar knows. */
+/** Supplies Coracle's version for {@code --version}, taken from the manifest of its jar. */
 final class Version implements IVersionProvider {
     @Override
     public String[] getVersion() {

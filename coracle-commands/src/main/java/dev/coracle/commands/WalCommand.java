@@ -24,7 +24,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The command {@code wal}: tells whether a log is sound, and what to do when it is not. */
+/** The picocli command {@code wal}, which dumps and verifies a write-ahead log and helps to deal with a damaged one. */
 @Command(
         name = "wal",
         description = "Looks at the write-ahead logs of nodes of this project, of etcd and of its raftexample.",
@@ -37,7 +37,7 @@ public final class WalCommand implements Runnable {
     @Spec
     private CommandSpec spec;
 
-    /** The command with all below it. */
+    /** Creates the command with all its subcommands. */
     public WalCommand() {}
 
     @Override
@@ -155,7 +155,7 @@ public final class WalCommand implements Runnable {
         return wipe(directory);
     }
 
-    /** Verifies a log, its snapshots, and the files of a checkpoint. */
+    /** Verifies a log, its snapshots and any checkpoint files, and returns the report. */
     private WalVerify.Report check(Path directory, @Nullable Path snapshots) {
         if (isHost(directory)) {
             if (snapshots != null) {
@@ -171,7 +171,7 @@ public final class WalCommand implements Runnable {
         if (damage.isEmpty()) {
             return report;
         }
-        // The last line has the verdict.
+        // Replace the last line, which holds the verdict.
         List<String> lines =
                 new ArrayList<>(report.lines().subList(0, report.lines().size() - 1));
         lines.add("damaged: " + damage.get());
@@ -182,7 +182,7 @@ public final class WalCommand implements Runnable {
         try {
             return HostContents.isIn(disk, directory);
         } catch (IOException e) {
-            // The check of a member's log then reports that the directory is unreadable.
+            // Treat it as a single member's directory, whose check then reports that it is unreadable.
             return false;
         }
     }

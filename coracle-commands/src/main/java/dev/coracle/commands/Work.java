@@ -7,15 +7,15 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
-/** What a command does. */
+/** The body of a command-line command. */
 @FunctionalInterface
 interface Work {
-    /** Does it, and returns the command's exit status. */
+    /** Runs the command and returns its exit status. */
     int run() throws IOException, StartException, StorageException;
 
     /**
-     * Does a command's work, whatever program the command is mounted into: a failure is one line on the standard error and
-     * status 1, and a wrong argument is told as the parser tells its own.
+     * Runs a command with the same error handling in any application that embeds it. A failure prints one line to
+     * standard error and returns status 1. An {@code IllegalArgumentException} is reported as a picocli usage error.
      */
     static int run(CommandSpec command, Work work) {
         try {
@@ -28,7 +28,7 @@ interface Work {
         }
     }
 
-    /** Prints a line that is no part of the answer, after the program's name. */
+    /** Prints a message to standard error, prefixed with the program's name. */
     static void note(CommandSpec command, String text) {
         command.commandLine().getErr().println(command.root().name() + ": " + text);
     }

@@ -1,5 +1,6 @@
 /**
- * The commands {@code cluster}, {@code describe} and {@code wal}, for the command line of any application that uses picocli:
+ * Provides the commands {@code cluster}, {@code describe} and {@code wal}, which any application that uses picocli can
+ * add to its command line.
  *
  * <pre>{@code
  * new CommandLine(new MyApplication())
