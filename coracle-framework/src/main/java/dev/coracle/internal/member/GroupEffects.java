@@ -49,7 +49,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Assembles the leader's work on one group's effects. A group that uses none starts no thread for them. */
+/**
+ * Assembles the leader-side components that carry out one group's effects (events, timers and messages). A group that
+ * uses no effects starts no thread for them.
+ */
 public final class GroupEffects implements AutoCloseable {
     final Admission admission;
     final AddressBook addresses;
@@ -58,7 +61,7 @@ public final class GroupEffects implements AutoCloseable {
     final ClockCheck clocks;
     final ChangeCheck changes;
 
-    /** Null unless the machine is a {@link DecidingStateMachine}. */
+    /** The loop that runs calls on the leader, or null unless the state machine is a {@link DecidingStateMachine}. */
     private final @Nullable DecisionLoop<?, ?> decisions;
 
     private final EffectState state;
@@ -174,7 +177,8 @@ public final class GroupEffects implements AutoCloseable {
             if (decisions == null) {
                 pacer.onGrowth(growthBytes);
             } else {
-                // Its commands keep to the room that is left, and must not slow the intake of messages.
+                // Do not pace here: a deciding state machine limits its commands to the free capacity, and they must
+                // not slow down incoming messages.
                 decisions.onChange();
             }
             limits.account();
@@ -200,7 +204,7 @@ public final class GroupEffects implements AutoCloseable {
         }
     }
 
-    @SuppressWarnings("unchecked") // The caller has the same settings.
+    @SuppressWarnings("unchecked") // The caller's type arguments come from the same settings.
     <C, R extends @Nullable Object> @Nullable DecisionLoop<C, R> decisions() {
         return (DecisionLoop<C, R>) decisions;
     }
@@ -214,7 +218,7 @@ public final class GroupEffects implements AutoCloseable {
         return limits.usage();
     }
 
-    /** Called when another group has been deleted, which may be a recipient. */
+    /** Called when another group has been deleted, since that group may be a recipient of this group's messages. */
     public void onDeletion() {
         work.wake();
     }

@@ -37,7 +37,10 @@ public final class GroupObserver implements RaftObserver {
     /** The last applied configuration. Applier thread only. */
     private ConfState configuration = Membership.NONE.configuration();
 
-    /** The latest replayed membership, until it is logged. */
+    /**
+     * The latest membership that the replay at startup has applied, or null once it has been written to the application
+     * log.
+     */
     private final AtomicReference<@Nullable Membership> replayed = new AtomicReference<>();
 
     GroupObserver(
@@ -108,7 +111,10 @@ public final class GroupObserver implements RaftObserver {
         listeners.changed();
     }
 
-    /** A start replays old membership changes, which would read like new ones. Only their final result is logged. */
+    /**
+     * Logs a membership change. Of the old changes that are replayed at startup, only the final result is logged,
+     * because they would read like new ones.
+     */
     private void logMembers(Membership current) {
         if (!node.wasRecovered(current.index())) {
             replayed.set(null);

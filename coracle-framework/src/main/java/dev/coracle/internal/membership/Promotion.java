@@ -54,7 +54,7 @@ public final class Promotion {
     /** The reason why the last promotion request failed. Written by the worker thread. */
     private volatile String reason = "it is catching up with the leader";
 
-    /** How many attempts have failed. */
+    /** The number of promotion attempts that have failed. */
     private final AtomicInteger failures = new AtomicInteger();
 
     public Promotion(
@@ -93,7 +93,10 @@ public final class Promotion {
         return isWaiting() ? List.of(warning()) : List.of();
     }
 
-    /** Whether more attempts have failed than a change of leader or a concurrent membership change explains. */
+    /**
+     * Returns whether more promotion attempts have failed than a leader change or a concurrent membership change would
+     * explain.
+     */
     public boolean isOverdue() {
         return failures.get() > ORDINARY_FAILURES;
     }
