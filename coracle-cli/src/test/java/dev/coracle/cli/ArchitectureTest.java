@@ -12,6 +12,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.coracle.node.RaftNode;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -24,14 +25,20 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.xml.parsers.DocumentBuilderFactory;
+import javax.xml.xpath.XPath;
+import javax.xml.xpath.XPathFactory;
+import javax.xml.xpath.XPathNodes;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
+import org.w3c.dom.Document;
 
 /** Rules that the compiler does not check, in the main code of all modules; and that each of them can fail. */
 @Tag("slow")
 class ArchitectureTest {
     private static final String ROOT = "dev.coracle";
+    private static final Path PROJECT = Path.of(System.getProperty("coracle.root"));
     private static final String VIOLATING = "dev.coracle.cli.violating";
 
     /** What a process has once. A class that uses one of these is a part of the host, too. */
@@ -133,6 +140,66 @@ class ArchitectureTest {
     }
 
     @Test
+    void theDocsListEveryModuleAfterItsDependencies() throws Exception {
+        List<String> listed = Pattern.compile("`(coracle[\\w-]*)`")
+                .matcher(firstColumns(architecture()))
+                .results()
+                .map(match -> match.group(1))
+                .toList();
+        Map<String, List<String>> modules = mainDependencies();
+
+        assertThat(listed).containsExactlyInAnyOrderElementsOf(modules.keySet());
+        assertThat(modules.get("coracle-store")).contains("coracle");
+        modules.forEach((module, dependencies) -> assertThat(dependencies)
+                .as("the dependencies of %s must come before it in ARCHITECTURE.md", module)
+                .isSubsetOf(listed.subList(0, listed.indexOf(module))));
+    }
+
+    /** Maps the artifact ID of each module to the modules that its POM declares outside the test scope. */
+    private static Map<String, List<String>> mainDependencies() throws Exception {
+        XPath xpath = XPathFactory.newInstance().newXPath();
+        Map<String, List<String>> modules = new HashMap<>();
+        try (DirectoryStream<Path> directories = Files.newDirectoryStream(PROJECT, "coracle-*")) {
+            for (Path directory : directories) {
+                Document pom = DocumentBuilderFactory.newInstance()
+                        .newDocumentBuilder()
+                        .parse(directory.resolve("pom.xml").toFile());
+                List<String> dependencies = new ArrayList<>();
+                xpath.evaluateExpression(
+                                "/project/dependencies/dependency[not(scope='test')]/artifactId[starts-with(., 'coracle')]",
+                                pom,
+                                XPathNodes.class)
+                        .forEach(artifact -> dependencies.add(artifact.getTextContent()));
+                modules.put(xpath.evaluate("/project/artifactId", pom), dependencies);
+            }
+        }
+        return modules;
+    }
+
+    private static String architecture() throws IOException {
+        return Files.readString(PROJECT.resolve("ARCHITECTURE.md"));
+    }
+
+    /** Concatenates the first cells of the table rows that begin with a name in backticks. */
+    private static String firstColumns(String page) {
+        return page.lines()
+                .filter(line -> line.startsWith("| `"))
+                .map(row -> row.substring(0, row.indexOf(" |")))
+                .collect(Collectors.joining());
+    }
+
+    @Test
+    void thePictureOfTheLayersShowsTheFrameworksPackagesInOrder() throws IOException {
+        List<String> bottomUp = new ArrayList<>();
+        Pattern.compile("(?m)^  \\d \\w+ +(.*)$")
+                .matcher(architecture())
+                .results()
+                .forEach(layer -> bottomUp.addAll(0, List.of(layer.group(1).split(" +"))));
+
+        assertThat(bottomUp).isEqualTo(PackageOrder.ofFramework(ROOT).packages());
+    }
+
+    @Test
     void internalPackagesUseOnlyThoseBeforeThem() {
         holds(
                 rules -> PackageOrder.ofFramework(rules.root()).rule(),
@@ -148,10 +215,7 @@ class ArchitectureTest {
 
     @Test
     void eachInternalPackageHasItsPlaceInTheOrderAndInTheDocs() throws IOException {
-        String docs = Files.readAllLines(Path.of(System.getProperty("coracle.root"), "ARCHITECTURE.md")).stream()
-                .filter(line -> line.startsWith("| `"))
-                .map(row -> row.substring(0, row.indexOf(" |")))
-                .collect(Collectors.joining());
+        String docs = firstColumns(architecture());
         for (PackageOrder order : List.of(
                 PackageOrder.ofNode(ROOT),
                 PackageOrder.ofFramework(ROOT),
