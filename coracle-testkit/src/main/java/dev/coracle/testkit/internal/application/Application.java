@@ -207,10 +207,12 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Returns the type of one or more groups for the process on a host, with the same settings as {@link #builder}.
+     * Returns the {@link GroupType} that the process on a host uses for one or more groups. The type has the same
+     * settings as {@link #builder}.
      *
      * @param groups the application of each group, by the group's name
-     * @param isService whether it is the type of a {@link HostedService}, which only the group with the type's name may have
+     * @param isService whether the type belongs to a {@link HostedService}; only the group that is named after such a
+     *     type may use it
      * @param machines creates the state machine of a group
      */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>>
@@ -292,8 +294,9 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Tells a host that its group is on disk. The host applies commands to a {@link TableMachine} around it, which has the files, so
-     * this machine only answers queries.
+     * A state machine that implements {@link DiskStateMachine} only so that the host treats its group as an on-disk
+     * group. It only answers queries. The host applies commands to a {@link TableMachine} that wraps it and owns the
+     * files.
      */
     private final class MachineOnDisk extends Machine implements DiskStateMachine<Numbered<C>, Numbered<R>> {
         MachineOnDisk(Host host) {
@@ -316,7 +319,10 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
         }
     }
 
-    /** Gives a workload's machine its effects. The commands of its timers are no requests, and have the number 0. */
+    /**
+     * A wrapper that lets a workload's state machine use effects (events, timers and messages). Commands fired by
+     * timers are not client requests, so they have the request number 0.
+     */
     private final class ActiveMachine extends Machine implements ActiveStateMachine<Numbered<C>, Numbered<R>> {
         ActiveMachine(Host host, S state, UnaryOperator<StateMachine<C, R>> adapter) {
             super(host, state, adapter);

@@ -48,12 +48,15 @@ public final class DiskMachines {
     private long installed;
     private long startedFrom;
 
-    /** Creates the state machines of single members. */
+    /** Creates a factory for the state machines of a cluster of standalone members. */
     public DiskMachines(Processes processes, SplittableRandom random) {
         this(processes, random, random.nextInt(4) == 0, host -> MemberFiles.DIRECTORY);
     }
 
-    /** Creates the state machines of a hosted group, which is on disk from its creation. */
+    /**
+     * Creates a factory for the state machines of a hosted group. Such a group uses on-disk state machines from the
+     * start.
+     */
     public DiskMachines(Processes processes, SplittableRandom random, IntFunction<Path> directories) {
         this(processes, random, false, directories);
     }

@@ -52,7 +52,10 @@ public final class Releases {
      */
     private final Map<Place, Integer> requiredLevels = new HashMap<>();
 
-    /** The same for {@link EntryInfo#requiredApplicationVersion}. */
+    /**
+     * For each log entry, the {@link EntryInfo#requiredApplicationVersion} that was seen when the entry was first
+     * applied on any member. All other members must see the same version.
+     */
     private final Map<Place, Integer> requiredApplications = new HashMap<>();
 
     private record Place(int request, long index) {}

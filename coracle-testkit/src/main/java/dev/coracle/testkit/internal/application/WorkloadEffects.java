@@ -9,9 +9,14 @@ import dev.coracle.effects.Topic;
 import dev.coracle.testkit.internal.base.Numbered;
 import java.time.Instant;
 
-/** The effects of a workload's machine, within the {@link Application} that numbers its commands. */
+/**
+ * Adapts the {@link Effects} of an {@link Application}, whose commands carry request numbers, for a workload's state
+ * machine, whose commands do not.
+ */
 public record WorkloadEffects<C>(Effects<Numbered<C>> outer) implements Effects<C> {
-    /** Takes the events of all topics, so that the members compare and store them. */
+    /**
+     * The single topic to which all of a workload's events are redirected, so that the members store and compare them.
+     */
     public static final Topic<byte[]> TOPIC = Topic.of("workload", Codec.bytes());
 
     public static final Publisher<byte[]> DISCARD = Publisher.blocking(events -> {});
@@ -41,7 +46,7 @@ public record WorkloadEffects<C>(Effects<Numbered<C>> outer) implements Effects<
         outer.cancel(name);
     }
 
-    /** A workload has no other groups, so its messages are treated like events. */
+    /** Emits the message as an event, because a workload has no other groups to send it to. */
     @Override
     public <T> void send(Recipient<T> recipient, T command) {
         outer.emit(TOPIC, recipient.commands().encode(command));

@@ -26,11 +26,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bank's one rule: the money is exact and each event arrives, or else an operation or the status has said what is missing.
- * Thread-safe.
+ * Checks the simulated bank's invariant: no money is created or lost, and every event is delivered. A loss is allowed
+ * only if an administrative operation or the cluster's status has reported it. Thread-safe.
  */
 final class Audit implements Reports {
-    /** A group, and what its deletion has said it dropped. */
+    /** A deleted group, with the pending events, messages and timers that the deletion reported as dropped. */
     private record Deleted(Life life, List<EffectsStatus.Backlog> backlogs, long timers) {}
 
     private final Consumer<String> diary;
@@ -47,7 +47,10 @@ final class Audit implements Reports {
         this.diary = diary;
     }
 
-    /** Returns the witness of a replica's bookings. */
+    /**
+     * Registers a starting replica, and returns the callback that must receive the replica's journal after each
+     * booking.
+     */
     synchronized Consumer<List<Booking>> onReplica(World.Replica replica) {
         Life life = ledger.onReplica(replica);
         return journal -> onBooked(life, journal);
@@ -87,7 +90,8 @@ final class Audit implements Reports {
         Life life = ledger.current().get(group);
         if (last != null && life != null) {
             life.lastEvent = last;
-            // A recovery has said that the effects of lines that were never committed may not arrive.
+            // The recovery reported that uncommitted bookings may lose their events and messages, so allow those
+            // losses.
             life.journal.stream()
                     .filter(line -> line.entry().index() > last.committedIndex()
                             && line.entry().index() <= last.id().index()
@@ -218,7 +222,10 @@ final class Audit implements Reports {
         return found;
     }
 
-    /** A message that could not be delivered may have become the timer of its return. */
+    /**
+     * Returns the violations found for a deleted group. The group's dropped timers may include timers that were
+     * returning undeliverable messages.
+     */
     private List<String> auditDeletion(Deleted group) {
         List<String> found = new ArrayList<>(statements.audit(group.life));
         List<Booking> timers = Stream.concat(
@@ -235,7 +242,10 @@ final class Audit implements Reports {
         return found;
     }
 
-    /** The requests that are not complete, or are repeated. A key is applied once, and a timer either fires once or is cancelled. */
+    /**
+     * Returns the bookings of each request that is incomplete or was applied twice. A request must be applied once per
+     * idempotency key, and a timer must either fire once or be canceled.
+     */
     private List<List<Booking>> requestsOf(Life life) {
         List<List<Booking.Kind>> right = List.of(
                 List.of(Booking.Kind.DEBIT),

@@ -23,12 +23,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
-/** A bank with one account in each group. Customers pay at once or by a timer, and repeat their requests with keys. */
+/**
+ * A simulated bank with one account in each Raft group. Customers pay immediately or through a timer, and retry their
+ * requests with idempotency keys.
+ */
 public final class Bank implements Business {
     private static final String SHARDS = "accounts";
     private static final int MAX_DELAY_TICKS = 25;
 
-    /** Every so many batches of events are stored, and then reported as failed. */
+    /** One in this many event batches is stored by the receiver but reported as failed, which forces a redelivery. */
     private static final int FAILING_BATCH = 20;
 
     private record Request(String group, Command command, Once key) {}
@@ -42,14 +45,14 @@ public final class Bank implements Business {
     private final AtomicInteger payments = new AtomicInteger();
     private final AtomicInteger batches = new AtomicInteger();
 
-    /** Used only by {@link #request}. */
+    /** The requests made so far, kept for retries. Accessed only by {@link #request}. */
     private final List<Request> requests = new ArrayList<>();
 
     private volatile int newestVersion;
 
     public Bank(Site site, Function<Teller, Account> accounts, SplittableRandom random) {
         this.accounts = accounts;
-        // Some faults show only in a replay of the log, and others only after a snapshot.
+        // Vary the snapshot interval: some bugs appear only when the log is replayed, and others only after a snapshot.
         snapshotEntries = random.nextBoolean() ? 10_000 : 40 + random.nextInt(100);
         tickMillis = (int) site.tick().toMillis();
         audit = new Audit(site::note);
@@ -119,7 +122,7 @@ public final class Bank implements Business {
                                     old.group, new Command.Cancel(order.payment()), Once.key("cancel " + old.key.key()))
                             : old);
         }
-        // A tenant may not exist, or be just about to.
+        // Sometimes pay a tenant's group, which may not exist or may be in the middle of its creation.
         List<String> recipients = random.nextInt(4) == 0 ? tenants() : groups;
         String to = recipients.get(random.nextInt(recipients.size()));
         List<String> senders =

@@ -5,10 +5,10 @@ import dev.coracle.effects.EffectId;
 import java.util.List;
 
 /**
- * A line of an account's journal, and the event that tells of it. The balance is the sum of the lines.
+ * One line of an account's journal, which is also published as an event. The account's balance is the sum of its lines.
  *
- * @param entry where it was booked
- * @param debit for a credit or a refund, where its debit was booked; otherwise the same as {@code entry}
+ * @param entry the log entry that created this line
+ * @param debit for a credit or a refund, the log entry of the matching debit; otherwise equal to {@code entry}
  */
 public record Booking(Kind kind, Payment payment, Stamp entry, Stamp debit) {
     public static final Codec<Booking> CODEC = Codec.records(Booking.class);
@@ -20,14 +20,19 @@ public record Booking(Kind kind, Payment payment, Stamp entry, Stamp debit) {
         DEBIT,
         CREDIT,
         REFUND,
-        /** The refund of a message whose return says that a deleted group may have applied it. */
+        /**
+         * The refund of a returned payment that the recipient may have applied before the recipient's group was
+         * deleted.
+         */
         DOUBTFUL_REFUND
     }
 
-    /** An entry of a log. The time tells apart the entries that had one index before and after a restore. */
+    /**
+     * Identifies a log entry. The timestamp distinguishes entries that had the same index before and after a restore.
+     */
     public record Stamp(long index, long timeMillis) {}
 
-    /** The debit that this credit or refund settles. */
+    /** Returns the debit that this credit or refund settles. */
     Booking cause() {
         return new Booking(Kind.DEBIT, payment, debit, debit);
     }

@@ -1,18 +1,18 @@
 package dev.coracle.testkit.internal.bank;
 
-/** What an account is told. */
+/** A command or query for the state machine of a simulated bank account. */
 public sealed interface Command {
-    /** Pays at once, and needs a version of the application. */
+    /** A command that makes a payment immediately, and that requires the given application version. */
     record Pay(Payment payment, int version) implements Command {}
 
-    /** Pays when a timer fires. */
+    /** A command that schedules a timer, which makes the payment after a delay. */
     record Order(Payment payment, int delayMillis) implements Command {}
 
     record Cancel(Payment payment) implements Command {}
 
-    /** A credit or a refund. */
+    /** A command that settles a debit, as a credit to the recipient or a refund to the sender. */
     record Settle(Booking.Kind kind, Booking debit) implements Command {}
 
-    /** The query for the journal. */
+    /** A query that returns the account's journal. */
     record Read() implements Command {}
 }

@@ -10,8 +10,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is wrong for good. While a release with a mistake is tried, findings about new payments are held back: if it has led a group,
- * that group warns, and the warning excuses what the group has booked meanwhile. Guarded by the {@link Audit}.
+ * Collects the bank's permanent invariant violations. Guarded by the {@link Audit}.
+ *
+ * <p>During a trial deployment of a deliberately faulty release, violations that concern payments are held back. A
+ * group that the faulty release has led reports a warning, and the payments that this group booked during the trial are
+ * then excluded from the audit.
  */
 final class Findings {
     private record Finding(@Nullable Payment payment, String text) {}
@@ -19,10 +22,12 @@ final class Findings {
     private final List<Finding> all = new ArrayList<>();
     private final Set<Payment> excused = new HashSet<>();
 
-    /** The lines whose events and messages may be lost, but not repeated. */
+    /** The journal lines whose events and messages are allowed to be lost. Duplicates are still violations. */
     private final Set<Booking> mayBeLost = new HashSet<>();
 
-    /** The payments that each group has booked during the trial; null unless one is under way. */
+    /**
+     * The payments that each group has booked during the trial of a faulty release; null if no trial is in progress.
+     */
     private @Nullable Map<String, Set<Payment>> tried;
 
     void add(String text) {
@@ -54,7 +59,7 @@ final class Findings {
         tried = null;
     }
 
-    /** Leaves the payment of a line out of the audit. */
+    /** Excludes the payment of a journal line from the audit. */
     void excuse(Booking line) {
         excused.add(line.payment());
     }

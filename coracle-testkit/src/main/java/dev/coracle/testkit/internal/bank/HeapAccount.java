@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/** An account on the heap. */
+/** A bank account that keeps its journal in memory. */
 public final class HeapAccount implements Account {
     private final Teller teller;
     private List<Booking> journal = new ArrayList<>();

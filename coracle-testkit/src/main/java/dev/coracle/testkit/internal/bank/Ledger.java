@@ -15,28 +15,34 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What each account has ever booked, and which of that it must still have after the operator's changes. Guarded by the {@link Audit}. */
+/**
+ * Records every booking of every account, and tracks which bookings must survive the operator's restores, recoveries
+ * and deletions. Guarded by the {@link Audit}.
+ */
 final class Ledger {
-    /** The moment of groups that have lost nothing since the last audit. */
+    /** The value of {@link Life#moment} for groups that have lost no data since the last audit. */
     private static final int PRESENT = 0;
 
-    /** What a backup must have. */
+    /** The expected contents of a backup. */
     private static final class Contents {
-        /** The journals at its beginning, of the groups that had no change until its end. */
+        /**
+         * Each group's journal when the backup began. Omits groups that were created, deleted, restored or recovered
+         * during the backup.
+         */
         final Map<String, List<Booking>> journals = new TreeMap<>();
 
         final Map<String, Life> lives = new TreeMap<>();
 
-        /** The groups at its end that were not being deleted. */
+        /** The groups that existed when the backup finished, except those that were being deleted. */
         final Map<String, Life> lastLives = new TreeMap<>();
 
-        /** How many lives had begun by its end. */
+        /** The number of group incarnations ({@link Life}) that had been created when the backup finished. */
         int begun;
 
-        /** Whether all groups agreed about their messages while it was taken. */
+        /** Whether all groups agreed on the messages between them while the backup was taken. */
         boolean agrees;
 
-        /** That of its latest restore. */
+        /** The {@link Life#moment} that was assigned to the latest restore of this backup. */
         int moment;
     }
 
@@ -48,13 +54,13 @@ final class Ledger {
 
     private final Map<Backup, Contents> backups = new HashMap<>();
 
-    /** Who has booked each line first. */
+    /** For each journal line, the group incarnation that first booked it. */
     private final Map<Booking, Life> authors = new LinkedHashMap<>();
 
-    /** The groups that the restore of a whole cluster has yet to bring. */
+    /** The groups that a restore of the whole cluster has not restored yet. */
     private final Set<String> awaited = new TreeSet<>();
 
-    /** The backup of that restore; null before the first. */
+    /** The backup from which the whole cluster was last restored; null if there has been no such restore. */
     private @Nullable Contents founding;
 
     private final Set<Life> reportedAsGone = new HashSet<>();
@@ -98,7 +104,8 @@ final class Ledger {
             life.isHeld = true;
             life.moment = ++moments;
         } else if (before != null && before.key > life.key) {
-            // A host has learnt late of a restore that was repeated since.
+            // A host is starting a replica from an earlier restore that a newer one has replaced. Keep the newer one
+            // current.
             return life;
         } else if (life.origin instanceof Change.Restore restore) {
             Contents contents = contentsOf(restore.backup());
@@ -117,7 +124,10 @@ final class Ledger {
         return life;
     }
 
-    /** Whether a restore has brought back a debit whose recipient a search for gaps has reported as gone. */
+    /**
+     * Checks whether a restore brought back this debit although a message gap check has reported its recipient as
+     * deleted.
+     */
     boolean isRestoredForGoneGroup(Booking debit) {
         return !isCurrent(authorOf(debit))
                 && reportedAsGone.stream()
@@ -128,7 +138,10 @@ final class Ledger {
         lives.stream().filter(life -> life.isDeleted).forEach(reportedAsGone::add);
     }
 
-    /** Whether a group that had a line was deleted, and a search for gaps has said since that it cannot compare with such groups. */
+    /**
+     * Checks whether a group that contained this journal line was deleted, and a later message gap check reported that
+     * it cannot check deleted groups.
+     */
     boolean wasDeleted(Booking line) {
         Life author = authorOf(line);
         return !author.isLeftBehind
@@ -146,17 +159,21 @@ final class Ledger {
                 findings.add(life + " is a copy that was not released, and has booked " + line);
             }
         } else if (authorOf(line).isCopy() && !authorOf(line).name.equals(life.name)) {
-            // A timer has fired in a released copy and in its original at the same index and time, so the lines cannot
-            // be told apart.
+            // The same timer fired in a restored copy of a group and in the original, at the same log index and time.
+            // The two journal lines are indistinguishable, so exclude them from the audit.
             findings.excuse(line);
         }
-        // A release with a mistake may book anything before it stops. The next audit reads what has counted.
+        // Skip the comparison while a faulty release is on trial, because it may book anything before it stops. The
+        // next audit reads the journal that actually took effect.
         if (!findings.isInTrial()) {
             compare(life, journal, Math.min(life.journal.size(), journal.size()) - 1);
         }
     }
 
-    /** Requires that a journal agrees with the known one from a place on, and adds its further lines. */
+    /**
+     * Checks that {@code journal} matches the group's recorded journal from position {@code first} on, and records any
+     * additional lines.
+     */
     void compare(Life life, List<Booking> journal, int first) {
         for (int place = Math.max(0, first); place < journal.size(); place++) {
             if (place == life.journal.size()) {
@@ -206,7 +223,7 @@ final class Ledger {
         return Objects.requireNonNull(backups.get(backup));
     }
 
-    /** Whether a restore or a recovery can be the reason why two groups disagree. */
+    /** Checks whether a restore or a recovery could explain why two groups disagree on the messages between them. */
     boolean mayDisagree(String sender, String recipient) {
         return momentOf(sender) != momentOf(recipient);
     }
@@ -240,14 +257,20 @@ final class Ledger {
         return Objects.requireNonNull(authors.get(line), line::toString);
     }
 
-    /** A journal without the lines that a copy has from its original. */
+    /**
+     * Returns a group's journal, without the lines that the group inherited by being restored as a copy of another
+     * group.
+     */
     List<Booking> ownLines(Life life) {
         return life.journal.stream()
                 .filter(line -> authorOf(line).name.equals(life.name))
                 .toList();
     }
 
-    /** Whether a line is of an account that the operator has given up as a whole. Accounts differ in their first lines. */
+    /**
+     * Checks whether a journal line belongs to an account that the operator has discarded entirely. Accounts with the
+     * same name are distinguished by their first lines.
+     */
     boolean isOfClosedAccount(Booking line) {
         Life author = authorOf(line);
         Life now = current.get(author.name);

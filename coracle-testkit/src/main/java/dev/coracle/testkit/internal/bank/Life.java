@@ -6,33 +6,50 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A group under one cluster id: from its creation, restore or recovery until the next, or until its deletion. Guarded by its {@link Ledger}. */
+/**
+ * One incarnation of a group, which has its own cluster ID. An incarnation begins when the group is created, restored
+ * or recovered, and ends at the next restore or recovery, or at deletion. Guarded by its {@link Ledger}.
+ */
 final class Life {
     final String name;
     final Change origin;
 
-    /** The key of the first replica that has started. */
+    /** The storage key of the first replica of this incarnation that started. */
     final long key;
 
-    /** What its journal must begin with: what it has inherited for certain, and all that a replica has shown since. */
+    /**
+     * The required prefix of the group's journal: the lines that it certainly inherited, followed by all lines that its
+     * replicas have booked since.
+     */
     final List<Booking> journal = new ArrayList<>();
 
-    /** Groups with the same moment must agree about their messages. */
+    /**
+     * Identifies the point in time that the group's state comes from. Groups with equal values must agree on the
+     * messages between them.
+     */
     int moment;
 
-    /** Whether its events must wait. In a copy, so must its timers and messages. */
+    /**
+     * Whether the group must not publish events until the operator releases it. A restored copy of another group must
+     * also hold back its timers and messages.
+     */
     boolean isHeld;
 
-    /** Whether a new cluster has begun without it, although the operator had not given it up by the end of that backup. */
+    /**
+     * Whether the cluster was restored without this group, although the operator had not discarded the group when the
+     * backup finished.
+     */
     boolean isLeftBehind;
 
     boolean isDeleted;
 
-    /** Null if its name was free. */
+    /** The previous incarnation with this name, or null if the name was unused. */
     @Nullable
     Life predecessor;
 
-    /** Null unless its restore or recovery has told one. */
+    /**
+     * The last event as reported by the restore or recovery that began this incarnation, or null if none was reported.
+     */
     @Nullable
     LastEvent lastEvent;
 

@@ -1,22 +1,25 @@
 package dev.coracle.testkit.internal.bank;
 
 /**
- * What a customer wants paid.
+ * A payment that a customer requests.
  *
- * @param number unique in a run, and the key of its request
- * @param bug not 0 if the recipient throws at it until that bug is fixed
+ * @param number a number that is unique within the run, also used as the idempotency key
+ * @param bug the number of a simulated bug that makes the recipient throw until the bug is fixed, or 0 for none
  */
 public record Payment(int number, String to, int cents, int bug) {
     String timer() {
         return "order " + number;
     }
 
-    /** Whether the recipient refuses or may skip it. Neither leaves a line in its journal. */
+    /**
+     * Checks whether this payment may be returned to the sender, because the recipient refuses or skips it. In both
+     * cases the recipient books nothing.
+     */
     boolean mayReturn() {
         return isUnwanted() || bug > 0;
     }
 
-    /** Whether the recipient refuses it. */
+    /** Checks whether the recipient will refuse this payment. */
     boolean isUnwanted() {
         return cents % 10 == 0;
     }

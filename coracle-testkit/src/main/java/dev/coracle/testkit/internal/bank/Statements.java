@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The other system, which stores the events and drops repetitions as the manual says. Guarded by the {@link Audit}. */
+/**
+ * Simulates the external system that receives the bank's events. It stores them and drops duplicates as the manual
+ * recommends. Guarded by the {@link Audit}.
+ */
 final class Statements {
     private record Stored(String source, Booking line) {}
 
@@ -20,7 +23,7 @@ final class Statements {
     private final Map<String, EffectId> greatest = new HashMap<>();
     private final Map<Stored, EffectId> stored = new HashMap<>();
 
-    /** The lines whose events have arrived, or were said to be dropped. */
+    /** The journal lines whose events have been delivered or reported as dropped. */
     private final Set<Booking> accounted = new HashSet<>();
 
     Statements(Ledger ledger, Findings findings) {
@@ -31,7 +34,8 @@ final class Statements {
     void receive(Event<Booking> event) {
         Booking line = event.value();
         Life author = ledger.authorOf(line);
-        // A group whose backup is from before its first effect is a new source, like a group that is created.
+        // A group restored from a backup that predates its first effect counts as a new event source, like a newly
+        // created group.
         boolean hadEffects = author.lastEvent != null
                 || (!author.journal.isEmpty()
                         && !ledger.authorOf(author.journal.get(0)).equals(author));
@@ -48,7 +52,8 @@ final class Statements {
                                 + event.id());
             }
         } else if (ledger.isCurrent(author)) {
-            // Only what a restore has brought back may be older than the receiver's last event.
+            // Ignore an event that is not newer than the last one received. Such an event counts as delivered only if a
+            // restore brought it back.
             return;
         }
         if (author.name.equals(event.group())) {
@@ -62,7 +67,10 @@ final class Statements {
                 .forEach(accounted::add);
     }
 
-    /** The last event must part the lines that a restore or a recovery has kept from those that it has lost. */
+    /**
+     * Checks the last event that a restore or recovery reported, and returns the violations. Journal lines that were
+     * kept must not come after that event, and lines that were lost must.
+     */
     List<String> auditLastEvent(Life life) {
         LastEvent last = life.lastEvent;
         List<Booking> kept = ledger.ownLines(life).stream()

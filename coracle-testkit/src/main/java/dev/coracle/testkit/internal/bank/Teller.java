@@ -13,13 +13,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** The bank's rules in one release, for one replica. It drops no repetitions, so that each shows in the journal. */
+/**
+ * The bank's business logic in one release, for one replica. It deliberately does no deduplication, so that every
+ * duplicate shows up in the journal.
+ */
 public final class Teller {
     static final String TYPE = "account";
     static final Codec<Command> COMMANDS = Codec.records(Command.class);
     static final Topic<Booking> BOOKINGS = Topic.of("bookings", Booking.CODEC);
 
-    /** The further event that every other version emits first. */
+    /** The topic of an additional event, which every second application version emits before the booking event. */
     static final Topic<Booking> NOTICES = Topic.of("notices", Booking.CODEC);
 
     private final Release release;
@@ -30,7 +33,11 @@ public final class Teller {
         this.release = release;
     }
 
-    /** @param newWitness sees the journal after each booking */
+    /**
+     * Initializes this object when its replica starts.
+     *
+     * @param newWitness receives the journal after each booking
+     */
     void onStart(Consumer<List<Booking>> newWitness, boolean damaged) {
         witness = newWitness;
         isDamaged = damaged;
@@ -100,7 +107,7 @@ public final class Teller {
                 .map(credit -> new Command.Settle(kind, ((Command.Settle) credit).debit()));
     }
 
-    /** A shard's number serves as the hash of a key. */
+    /** Returns the message recipient for a group name. For a shard, the shard number is used as the key hash. */
     private static Recipient<Command> recipient(String group) {
         String[] parts = group.split("/", -1);
         return new Recipient<>(

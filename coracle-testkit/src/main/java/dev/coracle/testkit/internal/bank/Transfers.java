@@ -10,15 +10,18 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Checks that each debit has exactly one credit or refund, unless a report has named it. Guarded by the {@link Audit}. */
+/**
+ * Checks that each debit has exactly one credit or refund, unless a loss was reported for that debit. Guarded by the
+ * {@link Audit}.
+ */
 final class Transfers {
     private final Ledger ledger;
     private final Findings findings;
 
-    /** The debits that lie in a reported gap. */
+    /** The debits whose messages fall within a reported gap in the messages between two groups. */
     private final Set<Booking> inGaps = new HashSet<>();
 
-    /** The debits whose returns a deletion may have dropped, as it has said. */
+    /** The debits whose refund messages may be among the messages that a group's deletion reported as dropped. */
     private final Set<Booking> droppedReturns = new HashSet<>();
 
     Transfers(Ledger ledger, Findings findings) {
@@ -26,7 +29,10 @@ final class Transfers {
         this.ledger = ledger;
     }
 
-    /** A gap names the messages in one direction that are not settled now: payments of its sender, and returns to its recipient. */
+    /**
+     * Records a reported gap in the messages from {@code sender} to {@code recipient}. The gap covers the unsettled
+     * payments in that direction, and the returns of payments that went the opposite way.
+     */
     void onGap(String sender, String recipient) {
         Set<Booking> present = presentLines();
         settlements().forEach((debit, settlements) -> {
@@ -47,7 +53,10 @@ final class Transfers {
         });
     }
 
-    /** The messages that a deletion drops may be the returns of payments to its group. */
+    /**
+     * Records that deleting {@code group} dropped its outgoing messages, which may include the returns of payments that
+     * it had received.
+     */
     void onMessagesDropped(String group, Predicate<String> isAddressee) {
         Set<Booking> present = presentLines();
         settlements().forEach((debit, settlements) -> {
@@ -92,14 +101,15 @@ final class Transfers {
                             .anyMatch(line ->
                                     !line.isRefund() && (ledger.isOfClosedAccount(line) || ledger.wasDeleted(line)));
         }
-        // A deleted recipient that had applied the message may have been restored.
+        // A debit normally has one settlement. It may have both a doubtful refund and a credit if the recipient applied
+        // the payment, was deleted, and was then restored.
         return now.size() == 1
                 || (now.size() == 2
                         && now.stream().anyMatch(line -> line.kind() == Booking.Kind.DOUBTFUL_REFUND)
                         && now.stream().anyMatch(line -> !line.isRefund() && !ledger.isCurrent(ledger.authorOf(line))));
     }
 
-    /** The payments of a deleted group that have never left it. */
+    /** Returns the debits of a deleted group whose payments were never delivered. */
     List<Booking> unsent(Life life) {
         Map<Booking, List<Booking>> settlements = settlements();
         return life.journal.stream()
@@ -116,7 +126,10 @@ final class Transfers {
                 .collect(Collectors.toSet());
     }
 
-    /** Each debit that was ever booked, with all its credits and refunds. A released copy refunds itself what its original was about to. */
+    /**
+     * Returns each debit that was ever booked, with all its credits and refunds. Omits refunds that a restored copy of
+     * a group booked for debits inherited from the original.
+     */
     private Map<Booking, List<Booking>> settlements() {
         Map<Booking, List<Booking>> all = new LinkedHashMap<>();
         for (Booking line : ledger.everBooked()) {

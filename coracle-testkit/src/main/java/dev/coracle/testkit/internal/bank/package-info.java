@@ -1,5 +1,6 @@
 /**
- * The bank that runs through every operation, and its audit.
+ * A simulated bank that keeps running during all administrative operations, and the audit that checks its money and
+ * events.
  *
  * <p>Internal: not covered by the API's compatibility promise.
  */

@@ -23,7 +23,9 @@ public record Plan(@Nullable BitSet faults, @Nullable BitSet operations) {
         return operations == null || operations.get(number);
     }
 
-    /** Returns this plan for clients whose operation 0 is the run's operation {@code first}. */
+    /**
+     * Returns a copy of this plan with the operations renumbered, so that operation {@code first} becomes operation 0.
+     */
     public Plan fromOperation(int first) {
         return operations == null
                 ? this

@@ -4,23 +4,23 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports that two threads use a simulation at once. Threads may use it one after the other, as when a test runs on
- * another thread than its setup. A {@link Coroutine} counts as the thread that has resumed it.
+ * Detects concurrent use of a simulation by two threads. Sequential use is allowed, for example when a test and its
+ * setup run on different threads. A {@link Coroutine} counts as the thread that resumed it.
  */
 public final class ThreadGuard {
     private final ReentrantLock inUse = new ReentrantLock();
 
     /**
-     * The error after two threads have met, or null. It stays for good: the refused thread may have left a step half
-     * done, or may hold a lock for which the other thread would wait for ever.
+     * The error message after concurrent use was detected, or null. It is never cleared, because the rejected thread
+     * may have left a step half done, or may hold a lock that the other thread would wait for forever.
      */
     private volatile @Nullable String misuse;
 
     /**
-     * Lets the calling thread in. Pass the result to {@link #leave}.
+     * Marks the simulation as in use by the calling thread. Pass the result to {@link #leave}.
      *
-     * @return false if the thread was inside already
-     * @throws IllegalStateException if another thread is inside
+     * @return false if the calling thread was already using the simulation
+     * @throws IllegalStateException if another thread is using the simulation
      */
     public boolean enter() {
         if (isInside()) {
@@ -32,7 +32,10 @@ public final class ThreadGuard {
         return true;
     }
 
-    /** Like {@link #enter}, but makes a thread that is inside fail, and waits until that thread has left. */
+    /**
+     * Like {@link #enter}, but if another thread is using the simulation, makes that thread fail and waits for it to
+     * leave.
+     */
     public boolean takeOver() {
         if (isInside()) {
             return false;
@@ -50,7 +53,7 @@ public final class ThreadGuard {
         }
     }
 
-    /** Throws an {@link IllegalStateException} if two threads have ever met. */
+    /** Throws an {@link IllegalStateException} if concurrent use has ever been detected. */
     public void check() {
         String text = misuse;
         if (text != null) {

@@ -6,18 +6,21 @@ import dev.coracle.testkit.internal.base.ViolationSink;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Checks that the catalogues of all hosts never use a number twice ({@link Invariant#NUMBERS_USED_ONCE}). */
+/**
+ * Checks that the cluster's catalog of groups never assigns the same ID twice, on any host
+ * ({@link Invariant#NUMBERS_USED_ONCE}).
+ */
 public final class CatalogueChecker {
     private final ViolationSink violations;
 
-    /** What each number stands for. */
+    /** Maps each ID or name seen so far to the group or member that it identifies. */
     private final Map<String, String> meanings = new HashMap<>();
 
     public CatalogueChecker(ViolationSink violations) {
         this.violations = violations;
     }
 
-    /** Checks the numbers of a replica that starts. */
+    /** Checks that the IDs of a starting replica have not been used for another group or member. */
     public void onStart(World.Replica replica) {
         String member = "member " + replica.memberId() + " of " + replica.group();
         require("the name " + replica.group(), "group " + replica.groupId());

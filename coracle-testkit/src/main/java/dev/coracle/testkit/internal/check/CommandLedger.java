@@ -47,7 +47,7 @@ public final class CommandLedger {
         checkRefusal(command);
     }
 
-    /** Reports that the group has received a request that was made for another. */
+    /** Reports a violation because this group received a request that was addressed to another group. */
     public void onForeign(int request) {
         violations.report(Invariant.REQUESTS_REACH_THEIR_GROUP, "request " + request + " was meant for another group");
     }

@@ -22,11 +22,11 @@ public final class DurableLog {
          */
         default void onSegmentWithoutState(String segment) {}
 
-        /** Reports that one durable file of a host relies on another that is missing or damaged. */
+        /** Reports that a durable file of a host refers to another file that is missing or damaged. */
         default void onMissing(String text) {}
     }
 
-    /** Stands for the hash of an entry that cannot be read. */
+    /** The placeholder for the hash of an entry that cannot be read. */
     static final long UNKNOWN_HASH = -1;
 
     private static final int CONTEXT_FIELD = 6;
@@ -57,7 +57,7 @@ public final class DurableLog {
         this.reader = new WalReader(disk, directory, new MemberRecords())::refresh;
     }
 
-    /** Creates a log that is filled from outside, whenever {@code reader} runs. */
+    /** Creates a log that is populated externally. Each refresh runs {@code reader}, which adds the new records. */
     DurableLog(Runnable reader, Listener listener) {
         this.listener = listener;
         this.reader = reader;
@@ -154,7 +154,7 @@ public final class DurableLog {
         }
     }
 
-    /** Forgets all entries. The next one follows the given index. */
+    /** Discards all entries, and restarts the log so that the next entry follows {@code index}. */
     void restartAt(long index, long ofTerm) {
         baseIndex = index;
         baseTerm = ofTerm;
@@ -171,7 +171,8 @@ public final class DurableLog {
             Fields field = new Fields(entry.bytes, entry.at, entry.end);
             for (int from = field.at; field.next(); from = field.at) {
                 if (field.number == CONTEXT_FIELD && field.value >= Long.BYTES) {
-                    // Only some members have the flag of a skipped entry, which follows the time.
+                    // Hash only the timestamp in the entry's context. The "skipped" flag that follows it is present
+                    // only on some members.
                     checksum.update(field.message().remaining().limit(Long.BYTES));
                 } else {
                     checksum.update(entry.bytes, from, field.at - from);

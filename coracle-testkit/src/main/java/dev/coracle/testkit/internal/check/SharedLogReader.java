@@ -36,7 +36,7 @@ public final class SharedLogReader implements WalReader.Records {
     private final WalReader journal;
     private final DurableLog log;
 
-    /** The journal's entries behind the summary that was read last, by index. */
+    /** The journal's log entries that follow the most recently read summary, by index. */
     private final TreeMap<Long, ByteBuffer> entries = new TreeMap<>();
 
     private long recordedSummary;
@@ -44,14 +44,17 @@ public final class SharedLogReader implements WalReader.Records {
     private long replayed;
 
     /**
-     * An entry file that the last summary names and the disk lacks, and its last index. That is no fault if the journal goes on to
-     * drop the replica, or to commit a snapshot that covers the file.
+     * An entry file that the latest summary lists but that is missing from the disk, or null. This is not a violation
+     * if the journal later drops the replica, or commits a snapshot that covers the file up to {@code missingUpTo}.
      */
     private @Nullable Path missing;
 
     private long missingUpTo;
 
-    /** A leader's snapshot with the entries behind it, which replace the log once a hard state commits the snapshot. */
+    /**
+     * A snapshot received from the leader, with the entries that follow it. They replace the log once a hard state
+     * commits the snapshot.
+     */
     private @Nullable Chain received;
 
     private SharedLogReader(SimDisk disk, long key, DurableLog.Listener listener) {
@@ -62,7 +65,10 @@ public final class SharedLogReader implements WalReader.Records {
         this.log = new DurableLog(this::refresh, listener);
     }
 
-    /** Returns the log of the replica that has this key. It keeps the last state of a replica that is dropped. */
+    /**
+     * Returns the log of the replica with the given storage key. If the replica is dropped, the log keeps its last
+     * state.
+     */
     public static DurableLog open(SimDisk disk, long key, DurableLog.Listener listener) {
         return new SharedLogReader(disk, key, listener).log;
     }
@@ -174,7 +180,8 @@ public final class SharedLogReader implements WalReader.Records {
         }
         listener.onMissing("the journal records the summary " + recorded + ", which a power cut would lose");
         if (replayed == 0) {
-            // A start sets a damaged summary aside, and replays the journal from the one before.
+            // At startup, a host skips a damaged summary and replays the journal from the previous summary. Do the same
+            // here.
             names.stream()
                     .filter(name -> name.endsWith(".snap") && name.compareTo(recorded) < 0)
                     .max(String::compareTo)
@@ -208,7 +215,7 @@ public final class SharedLogReader implements WalReader.Records {
         }
     }
 
-    /** Reads a chain, or only skips it if it is not {@code wanted}. */
+    /** Reads one replica's log description from a summary. If {@code wanted} is false, only skips over it. */
     private Chain chain(ByteBuffer in, boolean wanted) {
         ByteBuffer head = frame(in);
         List<EntryId> terms = new ArrayList<>();
@@ -294,13 +301,17 @@ public final class SharedLogReader implements WalReader.Records {
         int dataAt = 2 * Long.BYTES + 1 + Integer.BYTES;
         int dataEnd = dataAt + Math.max(0, bytes.getInt(dataAt - Integer.BYTES));
         checksum.update(bytes.slice(0, dataEnd));
-        // Only some members have the flag of a skipped entry, which follows the time in the context.
+        // Hash only the timestamp in the entry's context. The "skipped" flag that follows it is present only on some
+        // members.
         checksum.update(bytes.slice(dataEnd + Integer.BYTES, Math.min(Long.BYTES, Math.max(0, bytes.getInt(dataEnd)))));
         long term = bytes.getLong();
         return new Stored(bytes.getLong(), term, bytes.get() != 0, checksum.getValue());
     }
 
-    /** Skips term, index and type, and then data and context. Each has a length, which is negative if it is absent. */
+    /**
+     * Skips one encoded entry: its term, index and type, then its data and context. The last two have a length prefix,
+     * which is negative if the field is absent.
+     */
     private static void skipEntry(ByteBuffer in) {
         skip(in, 2 * Long.BYTES + 1);
         skip(in, Math.max(0, in.getInt()));

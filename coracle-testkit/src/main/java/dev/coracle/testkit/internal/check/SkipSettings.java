@@ -73,7 +73,10 @@ public final class SkipSettings {
         give(host, sameCluster ? List.copyOf(indexes.values()) : List.of(), skipEntry);
     }
 
-    /** Configures a starting host. Its directory does not name the group's cluster, so it is always configured. */
+    /**
+     * Configures a starting host to skip the log entries whose commands are known to throw. Unlike a standalone member,
+     * a host is always configured, because its directory does not record the group's cluster ID.
+     */
     public void configureHost(Host host, Consumer<String> skipEntry) {
         give(host, List.copyOf(indexes.values()), skipEntry);
     }
@@ -106,7 +109,10 @@ public final class SkipSettings {
         return true;
     }
 
-    /** Tells whether a hosted replica's problem names an entry that its host was not told to skip, and remembers that entry. */
+    /**
+     * Checks whether a hosted replica's error message names a log entry that its host was not configured to skip. If
+     * so, records the entry so that it is skipped from the next start on.
+     */
     public boolean onProblem(Host host, String text) {
         Matcher advice = ADVICE.matcher(text);
         Matcher request = REQUEST.matcher(text);

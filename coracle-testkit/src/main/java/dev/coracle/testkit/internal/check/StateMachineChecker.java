@@ -421,7 +421,8 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
                                     + ". snapshot() must copy whatever later commands modify");
                 }
                 onSnapshot(pinnedCount, written, pinnedSource);
-                // The count comes last, because a restore of a store may read the beginning of its state.
+                // Write the count after the state, because restoring a store's backup may read the beginning of the
+                // state.
                 out.write(state);
                 new DataOutputStream(out).writeLong(pinnedCount);
             }

@@ -60,7 +60,7 @@ public final class WalReader {
         this.records = records;
     }
 
-    /** Returns a reader that has read a whole log, and so knows where it ends. */
+    /** Returns a reader that has already read the whole log, and is positioned at its end. */
     public static WalReader atEnd(SimDisk disk, Path directory) {
         WalReader reader = new WalReader(disk, directory, new Records() {});
         reader.refresh();

@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs one {@link Raft} in each process. */
+/** A simulated cluster in which each process runs one standalone {@link Raft} member. */
 public final class Cluster<C, R extends @Nullable Object> extends Deployment<C, R> {
 
     /**
@@ -48,7 +48,7 @@ public final class Cluster<C, R extends @Nullable Object> extends Deployment<C, 
 
     private IntConsumer afterStart = host -> {};
 
-    /** The member that has started last on each host, until its process ends. */
+    /** The most recently started member on each host. A member is removed when its process ends. */
     private final Map<Integer, Raft<C, R, StateMachine<C, R>>> members = new HashMap<>();
 
     /**
@@ -120,7 +120,10 @@ public final class Cluster<C, R extends @Nullable Object> extends Deployment<C, 
         start(host, builder -> builder.bootstrap(addresses(companions)));
     }
 
-    /** Starts a member on {@code host} with the settings that all pods share: the first hosts are the founders. */
+    /**
+     * Starts a member on {@code host} with the configuration that all Kubernetes pods share: the first {@code founders}
+     * hosts are the initial members.
+     */
     public void startPod(int host, int founders) {
         raftChecker().onFirstVoters(LongStream.rangeClosed(1, founders).boxed().collect(Collectors.toSet()));
         String[] addresses = addresses(IntStream.range(0, founders).boxed().toList());

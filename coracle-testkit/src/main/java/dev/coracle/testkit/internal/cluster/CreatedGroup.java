@@ -18,7 +18,10 @@ import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the votes and logs of a group that no host declares. A recovery or a restore of it makes another one. */
+/**
+ * Checks the votes and logs of a group that was created at run time rather than declared by the hosts. Recovering or
+ * restoring the group creates a new instance of this class.
+ */
 final class CreatedGroup extends RaftGroup<byte[], byte[]> {
     private final String name;
     private final Map<Integer, World.Replica> replicas = new HashMap<>();

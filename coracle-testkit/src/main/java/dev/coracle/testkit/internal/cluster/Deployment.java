@@ -31,8 +31,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The processes of one cluster, which run single members or hosts. It starts them, and records why each one stopped. As a {@link
- * RaftGroup} it is the group that has one member for each process.
+ * The simulated processes of one cluster, each of which runs a standalone member or a multi-group host. This class
+ * starts the processes and records why each one stopped. It is also the {@link RaftGroup} that has one member in each
+ * process.
  */
 public abstract class Deployment<C, R extends @Nullable Object> extends RaftGroup<C, R> implements AutoCloseable {
     /**
@@ -47,14 +48,14 @@ public abstract class Deployment<C, R extends @Nullable Object> extends RaftGrou
      */
     static final int SEGMENT_BYTES = 4 << 20;
 
-    /** What became of the latest start on one host. */
+    /** The outcome of the most recent start on one host. */
     private static final class Start {
         private boolean starting;
         private @Nullable Throwable failure;
         private @Nullable StopReason stopReason;
     }
 
-    /** The blocking part of a start. */
+    /** The blocking code that starts a member or a host. */
     interface Launch {
         void run() throws StartException, StorageException;
     }
@@ -83,10 +84,15 @@ public abstract class Deployment<C, R extends @Nullable Object> extends RaftGrou
     /** Asks the member that runs on a host to leave. */
     public abstract CompletableFuture<?> leave(int host);
 
-    /** Asks the member on the host {@code asked} to remove another. Returns null if none runs there. */
+    /**
+     * Asks the member on the host {@code asked} to remove the member {@code id}. Returns null if no member runs on that
+     * host.
+     */
     public abstract @Nullable CompletableFuture<?> remove(int asked, long id);
 
-    /** Asks for what a host's probes see. Returns null if it has not finished starting. */
+    /**
+     * Requests the status that a host's health probes would see. Returns null if the host has not finished starting.
+     */
     public @Nullable CompletableFuture<RaftStatus> status(int host) {
         Raft<?, ?, ?> raft = member(host);
         return raft == null
@@ -98,10 +104,10 @@ public abstract class Deployment<C, R extends @Nullable Object> extends RaftGrou
                                 raft::statusAsync);
     }
 
-    /** Returns the directory of the segments that the processes sync. */
+    /** Returns the directory in which each process keeps its write-ahead log segments. */
     public abstract Path logDirectory();
 
-    /** Returns the groups that the processes host beside this one. */
+    /** Returns the other groups that these processes host, in addition to this group. */
     public List<HostedGroup<?, ?>> hostedGroups() {
         return List.of();
     }
@@ -119,7 +125,10 @@ public abstract class Deployment<C, R extends @Nullable Object> extends RaftGrou
         return processes.boot(processes.host(host), turned -> afterTurn(host, turned));
     }
 
-    /** Runs a start on a thread of the host's new process, and checks the reason if it fails. */
+    /**
+     * Runs {@code launch} on a thread of the host's new process. If the start fails, checks that the cause is
+     * legitimate.
+     */
     void launch(int host, Launch launch) {
         SimProcess process = processes.process(host);
         Start start = latest(host);

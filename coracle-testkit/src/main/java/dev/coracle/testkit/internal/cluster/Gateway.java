@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  * several overloads of an API method would do the same, the gateway picks one at random, so that all are tested.
  */
 public abstract class Gateway<C, R> {
-    /** Opens the gateway for one request that does not go to a member directly. It may use the process on {@code host}. */
+    /**
+     * Creates the gateway for a request that goes through a client rather than directly to a member. The gateway may
+     * use the process on {@code host}.
+     */
     public interface Factory<C, R> {
         Gateway<C, R> open(int host, Duration timeout, SplittableRandom random);
     }
@@ -47,7 +50,9 @@ public abstract class Gateway<C, R> {
      */
     public abstract Proposer<C, R> proposer();
 
-    /** Whether queries go to the leader, and so are linearizable whatever consistency they ask for. */
+    /**
+     * Checks whether queries go to the leader, which makes them linearizable regardless of the requested consistency.
+     */
     public boolean asksLeader() {
         return true;
     }
@@ -99,7 +104,11 @@ public abstract class Gateway<C, R> {
         private final Raft<C, R, StateMachine<C, R>> raft;
         private final boolean asksLeader;
 
-        /** @param asksLeader whether a query goes to the leader's state machine instead of this member's */
+        /**
+         * Creates a gateway to the member on {@code host}.
+         *
+         * @param asksLeader whether queries go to the leader's state machine instead of this member's
+         */
         public Embedded(
                 RaftGroup<C, R> cluster, int host, Duration timeout, boolean asksLeader, SplittableRandom random) {
             super(cluster.calls(), cluster.processes().process(host), timeout, random);
@@ -152,7 +161,10 @@ public abstract class Gateway<C, R> {
         private final @Nullable RemoteClient<?> remote;
         private final RaftClient<C, R> client;
 
-        /** Uses a client that {@code remote} has opened, and tells it how the calls end. */
+        /**
+         * Creates a gateway that uses a client opened by {@code remote}, and reports the outcome of each call to
+         * {@code remote}.
+         */
         public Remote(
                 CallTracker calls,
                 RemoteClient<?> remote,
@@ -164,7 +176,7 @@ public abstract class Gateway<C, R> {
             this.client = client;
         }
 
-        /** Uses the client that a {@code RaftHost} in {@code process} has handed out. */
+        /** Creates a gateway that uses a client obtained from the {@code RaftHost} in {@code process}. */
         public Remote(
                 CallTracker calls,
                 SimProcess process,

@@ -41,16 +41,19 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs one {@link RaftHost} in each process. As a {@link RaftGroup} it is their root group; each other group has a {@link HostedGroup}. */
+/**
+ * A simulated cluster in which each process runs one {@link RaftHost}. As a {@link RaftGroup}, this object represents
+ * the root group. Each other group is represented by a {@link HostedGroup}.
+ */
 public final class HostCluster extends Deployment<byte[], byte[]> {
-    /** Matches the path of a file of any replica but the root group's. */
+    /** Matches the paths of replica files, except those of the root group. */
     private static final Pattern REPLICA_FILE = Pattern.compile("/groups/(?!0{16})");
 
     /**
-     * One group, or a set of shards.
+     * The declaration of one group, or of a set of shards.
      *
-     * @param shards their number, or 0 for one group
-     * @param types gives the type for the process that starts on a host
+     * @param shards the number of shards, or 0 for a single group
+     * @param types returns the group type for the process that starts on a host
      */
     private record Declared(String name, int shards, Function<Host, GroupType<?, ?, ?>> types) {}
 
@@ -62,10 +65,10 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
     private final Set<Long> startedIds = new HashSet<>();
     private CatalogueChecker catalogueChecker;
 
-    /** The groups that no host declares, by cluster id. */
+    /** The groups that were created at run time rather than declared by the hosts, by cluster ID. */
     private final Map<Long, CreatedGroup> created = new HashMap<>();
 
-    /** Hears of the start of each replica whose group no host declares. */
+    /** A listener that is notified when a replica starts whose group was created at run time. */
     public interface CreatedGroups {
         void onStart(int host, World.Replica replica, StateMachine<?, ?> machine);
     }
@@ -80,7 +83,7 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
         processes.setStepCheck(this::machineViolation);
     }
 
-    /** Returns the checkers for a group or shard that is about to be declared. */
+    /** Creates the object that tracks and checks a group or shard. Call this method before declaring the group. */
     public <C, R extends @Nullable Object> HostedGroup<C, R> newGroup(
             String name, Codec<C> commands, Codec<R> results) {
         HostedGroup<C, R> group = new HostedGroup<>(processes, calls(), name, running::get, commands, results);
@@ -88,7 +91,10 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
         return group;
     }
 
-    /** Makes the hosts that start from now on declare a group, or a set of shards. Each needs its {@link #newGroup}. */
+    /**
+     * Declares a group, or a set of shards, on all hosts that start from now on. Call {@link #newGroup} for each group
+     * or shard first.
+     */
     public void declare(String name, int shards, Function<Host, GroupType<?, ?, ?>> types) {
         declared.add(new Declared(name, shards, types));
         groupNames(name, shards).forEach(each -> groups.add(group(each)));
@@ -98,7 +104,7 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
         createdGroups = listener;
     }
 
-    /** Returns the names of the groups of a declaration. */
+    /** Returns the names of all shards of a sharded group, or just {@code name} if {@code shards} is 0. */
     public static List<String> groupNames(String name, int shards) {
         return shards == 0
                 ? List.of(name)
@@ -160,7 +166,7 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
 
     private void start(int number, UnaryOperator<RaftHostBuilder> mode) {
         Host machine = processes.host(number);
-        // Small groups take their time from hosts that have no replica of them.
+        // Synchronize the wall clocks, because a group may get timestamps from hosts that have no replica of it.
         machine.synchronizeCalendar();
         RaftHostProcess process = new RaftHostProcess(boot(number), startedIds);
         running.put(number, process);
@@ -313,7 +319,7 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
         }
 
         @Override
-        @SuppressWarnings("unchecked") // The group's type has made the machine.
+        @SuppressWarnings("unchecked") // The cast is safe: the group's type created the state machine.
         public <C, R extends @Nullable Object> StateMachine<C, R> onMachine(
                 World.Replica replica, StateMachine<C, R> machine) {
             if (createdGroups != null && !byName.containsKey(replica.group())) {

@@ -34,28 +34,30 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One group of a {@link HostCluster}. */
+/** Tracks and checks one Raft group of a {@link HostCluster}. */
 public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<C, R> {
 
     private final String name;
     private final IntFunction<@Nullable RaftHostProcess> running;
 
-    /** The replica that has started last on each host. */
+    /** The most recently started replica on each host. */
     private final Map<Integer, World.Replica> replicas = new HashMap<>();
 
-    /** The node of the replica on each host whose stop is being watched. */
+    /** For each host, the replica's node that is being monitored for a stop. */
     private final Map<Integer, RaftNode> watched = new HashMap<>();
 
-    /** The processes in which this group's replica has stopped at a command that it must be told to skip. */
+    /**
+     * The processes whose replica of this group has stopped at a failing command, and must be configured to skip it.
+     */
     private final Set<RaftHostProcess> needSkip = new HashSet<>();
 
     private final Map<RaftHostProcess, String> problems = new HashMap<>();
     private long groupId;
 
-    /** Null if the machines are checked. */
+    /** The listener that receives each new state machine if the state machine checker is disabled; otherwise null. */
     private @Nullable ObjIntConsumer<StateMachine<C, R>> atUncheckedStart;
 
-    /** The numbers of replicas that hosts may want; 0 for one on every host. */
+    /** The replication factors that the hosts may be configured with. 0 means a replica on every host. */
     private Set<Integer> replicaCounts = Set.of(0);
 
     HostedGroup(
@@ -85,7 +87,7 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
         return groupId;
     }
 
-    /** Checks that this group has dropped a removed host, as at least one of its replicas knows. */
+    /** Checks that at least one replica of this group has seen a removed host lose its vote. */
     void checkRemoved(long hostId) {
         if (unremovedVoters().stream().anyMatch(id -> (id & 0xffff_ffffL) == hostId)) {
             processes.violated(
@@ -115,13 +117,16 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
         return observe(host, machine);
     }
 
-    /** Runs the machines without their checker, which reads a whole snapshot before it restores any. The listener gets each with its host. */
+    /**
+     * Disables the state machine checker, which would read each snapshot completely before restoring it. The listener
+     * receives each new state machine and the number of its host.
+     */
     public void runUnchecked(ObjIntConsumer<StateMachine<C, R>> listener) {
         atUncheckedStart = listener;
     }
 
     @Override
-    @SuppressWarnings("unchecked") // The group's type has these commands and results.
+    @SuppressWarnings("unchecked") // The cast is safe: the group's type uses these command and result types.
     public @Nullable Raft<C, R, StateMachine<C, R>> member(int host) {
         RaftHostProcess process = running.apply(host);
         return process == null ? null : (Raft<C, R, StateMachine<C, R>>) process.replica(name);
@@ -133,7 +138,10 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
         return process == null ? null : process.node(name);
     }
 
-    /** A start waits for a replica that hangs, and on a new host until each replica votes, which needs that group's majority. */
+    /**
+     * Checks whether a host's start may be blocked by its other groups. A start waits for any replica that hangs. A new
+     * host also waits until each of its replicas is a voter, which requires a majority of that replica's group.
+     */
     @Override
     public boolean waitsForOtherGroups(int host) {
         RaftHostProcess process = running.apply(host);
@@ -154,21 +162,24 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
         return SharedLogReader.open(processes.host(host).disk(), key, listener);
     }
 
-    /** Returns the last entry that the disk of a stopped host has of this group. */
+    /** Returns the ID of this group's last durable log entry on the disk of a stopped host. */
     public EntryId lastDurable(int host) {
         DurableLog log = openLog(host, (index, term, previousTerm, hash) -> {});
         log.refresh();
         return log.last();
     }
 
-    /** Turns off the checks that a replica would fail whose host runs on an outdated copy of its directory. */
+    /**
+     * Records that a host runs on an outdated copy of its data directory, and disables the checks that its replica
+     * would therefore fail.
+     */
     void onCopy(long hostId) {
         replicas.values().stream()
                 .filter(replica -> (replica.memberId() & 0xffff_ffffL) == hostId)
                 .forEach(replica -> raftChecker().onCopy(replica.memberId()));
     }
 
-    /** Arranges to check why the replica on a host stops. */
+    /** Starts monitoring the replica on a host, so that the reason is checked if the replica stops. */
     @Override
     void onChanged(int host) {
         RaftNode node = Objects.requireNonNull(node(host));
@@ -228,7 +239,7 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
         }
         problems.put(process, problem);
         if (needSkip.remove(process) || skips().onProblem(processes.host(host), problem)) {
-            // Skipped entries are a setting of the host.
+            // Kill the process: the entries to skip are a host setting, which takes effect only after a restart.
             processes.kill(host);
             return;
         }
@@ -243,12 +254,12 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
         replicaCounts = counts;
     }
 
-    /** Tells whether some hosts may have no replica. */
+    /** Checks whether this group may be placed on only some of the hosts, rather than on all of them. */
     public boolean isAssigned() {
         return !replicaCounts.equals(Set.of(0));
     }
 
-    /** Tells whether each of some hosts that runs has the present addresses of all of them in its list of hosts. */
+    /** Checks whether every running host in {@code some} knows the current addresses of all hosts in {@code some}. */
     public boolean knowEachOther(List<Integer> some) {
         List<String> addresses = some.stream().map(processes()::address).toList();
         return some.stream()
@@ -258,7 +269,10 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
                         host.members().stream().map(Member::address).toList().containsAll(addresses));
     }
 
-    /** Returns those of some hosts that should have a replica: all, or those that the leader of an assigned group counts as voters. */
+    /**
+     * Filters {@code hosts} to those that should have a replica. If the group is placed on only some hosts, these are
+     * the voters according to the leader. Otherwise all hosts are returned.
+     */
     public List<Integer> among(List<Integer> hosts) {
         RaftNode leading = isAssigned() && leader() >= 0 ? node(leader()) : null;
         return leading == null
@@ -272,7 +286,8 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
     /** Tells whether the group has the right number of voters, all on the given hosts, and they have applied all that is committed. */
     public boolean isCaughtUpOn(List<Integer> hosts) {
         if (replicaCounts.stream().anyMatch(count -> count > hosts.size())) {
-            // A host that no longer votes keeps its replica while no other can take it.
+            // There are too few hosts for the replication factor. A host that is no longer a voter keeps its replica
+            // until another host can take it over.
             List<Integer> all =
                     among(IntStream.range(0, processes.hosts()).boxed().toList());
             if (all.containsAll(hosts) && isCaughtUpOnAll(all)) {

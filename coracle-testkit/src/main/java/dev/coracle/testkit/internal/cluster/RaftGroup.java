@@ -49,15 +49,18 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Raft group as the simulation sees it: a cluster of single members, a host's root group, or a hosted group. It has the group's
- * checkers, and feeds them each time that a member's process has run a task. Members are addressed by the numbers of their hosts.
+ * Tracks one Raft group in the simulation: a cluster of standalone members, the root group of a cluster of hosts, or a
+ * hosted group. This class owns the group's invariant checkers, and updates them each time a member's process has run a
+ * task. Members are addressed by their host numbers.
  */
 public abstract class RaftGroup<C, R extends @Nullable Object> {
     private static final long WATCH_NANOS = 700_000_000;
     private static final long MAX_PENDING_BYTES = 64 << 20;
     private static final int MAX_OUTSTANDING_WRITES = 4_096;
 
-    /** The reason of a member that could not write its log or its cluster file for lack of space. */
+    /**
+     * Matches the stop reason of a member that could not write its log or its cluster file because the disk was full.
+     */
     private static final Pattern FULL_DISK =
             Pattern.compile("(cannot grow|^cannot write \\S*cluster): (\\S*Exception: )?No space left");
 
@@ -115,17 +118,20 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     /** Returns the directory of the snapshots and checkpoints of the member that runs on a host, or ran there last. */
     public abstract Path directory(int host);
 
-    /** Returns the name of a hosted group, and otherwise the empty string. */
+    /** Returns the group's name, or the empty string if this is not a hosted group. */
     public String name() {
         return "";
     }
 
-    /** Returns the number by which frames name this group; 0 unless it is a hosted group. */
+    /** Returns the ID that identifies this group in network frames, or 0 if this is not a hosted group. */
     public long groupId() {
         return 0;
     }
 
-    /** Returns what the diary calls this group, followed by a space; empty for a cluster of single members. */
+    /**
+     * Returns this group's prefix for trace messages, including a trailing space. Returns the empty string for a
+     * cluster of standalone members.
+     */
     String title() {
         return "";
     }
@@ -141,13 +147,16 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         return raft == null ? 0 : raft.id();
     }
 
-    /** Returns the members as the one on a host knows them, or an empty list if none runs there. */
+    /** Returns the membership as seen by the member on {@code host}, or an empty list if no member runs there. */
     public List<Member> members(int host) {
         Raft<?, ?, ?> raft = member(host);
         return raft == null ? List.of() : raft.members();
     }
 
-    /** Starts the member on a host again if it has stopped while its process goes on, which only a hosted replica can. */
+    /**
+     * Restarts the member on a host if the member has stopped but its process is still running. This can happen only to
+     * a hosted replica.
+     */
     public void revive(int host) {}
 
     private MemberState state(int host) {
@@ -163,7 +172,7 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         MemberState state = state(host);
         SimProcess process = processes.process(host);
         if (own instanceof ActiveStateMachine) {
-            // Timers follow the calendar of whoever leads.
+            // Synchronize the wall clocks, because timers fire according to the clock of the current leader.
             state.host.synchronizeCalendar();
         }
         StateMachineChecker<C, R>.CheckedMachine machine =
@@ -212,7 +221,10 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         return state(host).damaged;
     }
 
-    /** Checks that a member had a reason to stop. Returns true if it needs a setting to skip a command. */
+    /**
+     * Checks that a member stopped for a legitimate reason. Returns true if the member must be configured to skip a
+     * failing command.
+     */
     boolean checkStop(int host, StopReason reason) {
         String address = processes.address(host);
         Throwable cause = reason.cause();
@@ -262,7 +274,9 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         return Optional.ofNullable(diskMachines);
     }
 
-    /** Forgets the ids and logs of a cluster whose disks are all lost. A new one may take its place. */
+    /**
+     * Resets the recorded member IDs and logs after all disks were lost, so that a new cluster can replace this one.
+     */
     void forgetMembers() {
         raftChecker = new RaftChecker(violations);
     }
@@ -333,17 +347,17 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         return elections;
     }
 
-    /** Sets what is told the remaining voters whenever a member is first seen to have lost its vote. */
+    /** Sets a callback that receives the remaining voters whenever a member is first seen to be no longer a voter. */
     public void setAtLostVote(Consumer<List<Long>> action) {
         atLostVote = action;
     }
 
-    /** Sets what is told the voters whenever a member applies a configuration. */
+    /** Sets a callback that receives the voters whenever a member applies a configuration. */
     public void setAtVoters(Consumer<List<Long>> action) {
         atVoters = action;
     }
 
-    /** Returns the members that became voters, and that no member has seen lose their votes. */
+    /** Returns the IDs of the members that became voters, and whose removal or demotion no member has seen. */
     public List<Long> unremovedVoters() {
         return everVoted.stream().filter(id -> !lostVote.contains(id)).toList();
     }
@@ -398,7 +412,10 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         return text.toString();
     }
 
-    /** Tells whether the start of a host may still wait for its other groups. Until it returns, nobody can write there. */
+    /**
+     * Checks whether a host's start may still be blocked by its other groups. No client can write through the host
+     * until the start returns.
+     */
     public boolean waitsForOtherGroups(int host) {
         return false;
     }

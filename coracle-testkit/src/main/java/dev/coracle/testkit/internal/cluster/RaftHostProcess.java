@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class RaftHostProcess {
     private final SimProcess process;
 
-    /** The ids of all hosts of the cluster whose start has ever returned. */
+    /** The IDs of all hosts in the cluster that have completed a start at least once. */
     private final Set<Long> startedIds;
 
     private final Map<String, GroupType<?, ?, ?>> types = new HashMap<>();
@@ -44,12 +44,12 @@ public final class RaftHostProcess {
         startedIds.add(started.id());
     }
 
-    /** Tells whether no start of a host with this id has returned yet. */
+    /** Checks whether this host has never completed a start under its current ID. */
     boolean isNew() {
         return root == null || !startedIds.contains(root.id());
     }
 
-    /** Records a node that begins to run. The first is that of the root group. */
+    /** Records a Raft node that has started. The first node in a process belongs to the root group. */
     void onNode(String group, RaftNode node) {
         if (root == null) {
             root = node;
@@ -68,7 +68,10 @@ public final class RaftHostProcess {
         return nodes.get(group);
     }
 
-    /** The group that has started here last under each name that no host declares. */
+    /**
+     * Returns the groups created at run time that have started a replica in this process, with the latest group for
+     * each name.
+     */
     Map<String, CreatedGroup> created() {
         return created;
     }

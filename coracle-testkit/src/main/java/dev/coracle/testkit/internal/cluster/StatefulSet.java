@@ -19,8 +19,9 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Runs one pod on each host as Kubernetes does: all with the same settings, restarted whenever they end, and without an operator
- * who repairs anything. It also checks that the volumes never hold two clusters at once.
+ * Simulates a Kubernetes StatefulSet with one pod on each host. All pods have the same settings and are restarted
+ * whenever they exit, and no operator repairs anything. This class also checks that the volumes never belong to two
+ * different clusters at the same time.
  */
 public final class StatefulSet {
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
@@ -35,15 +36,15 @@ public final class StatefulSet {
     /** The id of the cluster on each volume that holds a member, by host, as of the latest check. */
     private final Map<Integer, String> clusters = new HashMap<>();
 
-    /** The only pod that has lost its volume since the cluster was last whole. */
+    /** The only pod that has lost its volume since the cluster was last fully healthy, or {@code NOBODY}. */
     private int victim = NOBODY;
 
-    /** Whether the removal of the victim's member was requested, and might still happen. */
+    /** Whether a request to remove the member of the pod {@code victim} has been sent, and may still take effect. */
     private boolean removing;
 
     private Runnable atNewMember = () -> {};
 
-    /** Adds the founders' pods. */
+    /** Creates the StatefulSet with one pod for each founder (initial member). */
     public StatefulSet(Cluster<?, ?> cluster, int founders, SplittableRandom random) {
         this.cluster = cluster;
         this.processes = cluster.processes();
@@ -53,7 +54,7 @@ public final class StatefulSet {
         checkForEver();
     }
 
-    /** Sets what runs soon after an empty volume has become a member's. */
+    /** Sets an action that runs soon after a pod with an empty volume has become a member. */
     public void setAtNewMember(Runnable action) {
         atNewMember = action;
     }
@@ -75,7 +76,9 @@ public final class StatefulSet {
         });
     }
 
-    /** Whether every pod is a voter that has applied all committed entries, and there is no other member. */
+    /**
+     * Checks whether every pod is a voter that has applied all committed entries, and the cluster has no other members.
+     */
     public boolean isWhole() {
         int leader = cluster.leader();
         Raft<?, ?, ?> raft = leader < 0 ? null : cluster.member(leader);
@@ -96,19 +99,25 @@ public final class StatefulSet {
                 });
     }
 
-    /** Whether the cluster must recover by itself if this pod loses its volume, perhaps once more. */
+    /**
+     * Checks whether the cluster is expected to recover automatically if this pod loses its volume, possibly not for
+     * the first time.
+     */
     public boolean canAffordToLose(int host) {
         return victim == NOBODY || victim == host || (!removing && isWhole());
     }
 
-    /** Whether a founder still knows of the cluster if this pod loses its volume, or there never was a leader. */
+    /**
+     * Checks whether another initial member would still have the cluster's data if this pod lost its volume. Also
+     * returns true if no leader was ever elected.
+     */
     public boolean leavesATrace(int host) {
         check();
         return cluster.elections() == 0
                 || clusters.keySet().stream().anyMatch(other -> other != host && other < founders);
     }
 
-    /** Ends a pod, and gives it an empty volume. */
+    /** Crashes a pod, and gives it an empty volume. */
     public void loseVolume(int host) {
         check();
         victim = host;
@@ -119,7 +128,10 @@ public final class StatefulSet {
         }
     }
 
-    /** Asks a whole cluster to remove a pod's member, which leaves the pod with its old volume. Returns whether it did. */
+    /**
+     * Requests the removal of a pod's member, if the cluster is fully healthy. The pod keeps its old volume. Returns
+     * whether the request was sent.
+     */
     public boolean remove(int host) {
         if (removing || !isWhole()) {
             return false;

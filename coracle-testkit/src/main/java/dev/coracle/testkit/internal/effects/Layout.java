@@ -5,10 +5,10 @@ import dev.coracle.effects.Returned;
 import java.util.Optional;
 
 /**
- * The groups of a run, which are numbered from 0: the shards, and then a group whose machine has no effects and only takes messages.
- * A single member is one shard that sends none.
+ * Describes the groups of an effects simulation. Groups are numbered from 0: first the shards, and then one group that
+ * only receives messages and has no effects of its own. A standalone member counts as one shard that sends no messages.
  *
- * @param shards 0 for a single member
+ * @param shards the number of shards, or 0 for a standalone member
  */
 public record Layout(int shards) {
     public static final String SHARDS = "tallies";
@@ -16,7 +16,7 @@ public record Layout(int shards) {
 
     private static final Recipient<Order> SET = new Recipient<>(SHARDS, SHARDS, Order.CODEC, order -> 0, -1);
 
-    /** The number of groups, of which the first {@link #active} have effects. */
+    /** Returns the number of groups. The first {@link #active} groups use effects. */
     public int groups() {
         return shards + 1;
     }
@@ -29,7 +29,10 @@ public record Layout(int shards) {
         return shards == 0 ? "" : group == shards ? PLAIN : SHARDS + "/" + group;
     }
 
-    /** A hash below the number of shards is that shard's number. */
+    /**
+     * Returns the message recipient for a group number. A shard's number is used as the key hash, which routes to that
+     * shard.
+     */
     Recipient<Order> recipient(int group) {
         return group == shards
                 ? new Recipient<>(PLAIN, PLAIN, Order.CODEC, order -> 0, -1)

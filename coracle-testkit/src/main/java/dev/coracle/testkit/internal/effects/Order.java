@@ -5,40 +5,47 @@ import dev.coracle.CommandRefusedException;
 import java.nio.ByteBuffer;
 
 /**
- * A command of the {@link Tally}.
+ * A command for the {@link Tally} state machine.
  *
- * @param subject the key of a client's order, or 0; the name of a timer; or the other group of a message or refund
- * @param sequence counts the timers of a group, or the messages of one kind between two groups
- * @param hops how many generations of effects may follow
- * @param seed chooses the effects
+ * @param subject the idempotency key of a client's command, or 0; for a timer, its name; for a message or refund, the
+ *     number of the other group
+ * @param sequence the sequence number among a group's timers, or among the messages of one kind between two groups
+ * @param hops how many further generations of effects this command may cause
+ * @param seed the random seed that selects the command's effects
  */
 public record Order(Kind kind, int subject, int sequence, int hops, int seed) {
-    /** Their order is their encoding. */
+    /** The kinds of command. Each is encoded as its ordinal. */
     public enum Kind {
-        /** From a client. */
+        /** An ordinary client command. */
         WORK,
-        /** From a client. It has effects and is then refused, so none of them may count. */
+        /** A client command that produces effects and is then refused. All of its effects must be discarded. */
         DOOMED,
-        /** From a client. It sends as many messages as its sequence says to the next group, which go round. */
+        /**
+         * A client command that sends {@code sequence} messages to the next group. The groups then relay them in a
+         * ring.
+         */
         FLOOD,
-        /** From a client. It emits one event. */
+        /** A client command that emits one event. */
         EVENT,
         TIMER,
         MESSAGE,
-        /** A message that goes on to the next group. */
+        /** A message that the recipient forwards to the next group. */
         RELAY,
-        /** A message that the recipient's check or machine refuses, as its seed says. */
+        /**
+         * A message that the recipient refuses. The seed decides whether command validation or the state machine
+         * refuses it.
+         */
         UNWANTED,
-        /** What a returned message becomes. */
+        /** The compensating command that the sender applies when its message is returned. */
         REFUND
     }
 
     public static final Codec<Order> CODEC = Codec.of(Order::encode, Order::decode);
 
-    /** An order without effects. */
+    /** A command that has no effects. */
     public static final Order NOTHING = new Order(Kind.WORK, 0, 0, 0, 0);
 
-    /** The check of commands. */
+    /** Validates this command, and refuses half of the commands of kind {@code UNWANTED}. */
     public void check() {
         if (kind == Kind.UNWANTED && seed % 2 == 0) {
             throw new CommandRefusedException("the check does not want it");

@@ -21,13 +21,16 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
-/** The system that gets the events of all groups. While faults last, its publishers throw, fail and are late. */
+/**
+ * Simulates the external system that receives the events of all groups. While faults are active, its publishers
+ * randomly throw, fail or respond late.
+ */
 public final class Receiver {
-    /** What has arrived from one group. */
+    /** The events received from one group. */
     private static final class Stream {
         final NavigableMap<EffectId, Tally.Emitted> events = new TreeMap<>();
 
-        /** Whether the next event may repeat a sequence number, since the group has lost its newest commands. */
+        /** Whether the next event may reuse a sequence number, because the group has lost its most recent commands. */
         boolean mayFallBack;
     }
 
@@ -49,22 +52,25 @@ public final class Receiver {
         faulty = value;
     }
 
-    /** While it is down, every batch fails. */
+    /** Simulates an outage of the receiver, during which every batch of events fails. */
     public void setDown(boolean value) {
         down = value;
     }
 
-    /** Called when a restored cluster is about to start, with true, and before its publishers are released. */
+    /**
+     * Sets whether publishing is on hold. Pass true before a restored cluster starts, and false before its publishers
+     * are released.
+     */
     public void setHeld(boolean value) {
         held = value;
     }
 
-    /** Sets the times that the events' entries may have. */
+    /** Sets the predicate that the timestamp of each event's log entry must satisfy. */
     public void expectTimes(Predicate<Instant> value) {
         isRightTime = value;
     }
 
-    /** Called when the groups continue from an older state. */
+    /** Records that the groups were restored to an older state, so their events may reuse sequence numbers. */
     public void onRestore() {
         bySource.values().forEach(stream -> stream.mayFallBack = true);
     }
@@ -74,7 +80,7 @@ public final class Receiver {
         return event.sequence() == 0 || (stream != null && stream.events.containsValue(event));
     }
 
-    /** The publisher of a host's current process. */
+    /** Returns the event publisher for a host's current process. */
     public Publisher<Tally.Emitted> publisherOf(Host host) {
         SimProcess process = Objects.requireNonNull(host.process());
         return events -> {
@@ -87,7 +93,7 @@ public final class Receiver {
             }
             CompletableFuture<Boolean> stored = new CompletableFuture<>();
             long delayNanos = random.nextLong(fate == 1 ? 8 * Timing.ELECTION_NANOS : Timing.ELECTION_NANOS / 20);
-            // The events arrive even if their process has ended.
+            // Deliver the events even if the sending process has ended in the meantime.
             processes.after(Duration.ofNanos(delayNanos), () -> {
                 events.subList(0, fate == 2 ? random.nextInt(events.size() + 1) : events.size())
                         .forEach(this::take);

@@ -29,22 +29,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine that counts its effects, and checks each timer, message and key against those counts. The counts are its state,
- * so the checks also hold after any snapshot or restore. Its result is the number of commands so far.
+ * A state machine that counts its effects, and checks each timer, message and idempotency key against those counts. The
+ * counts are part of the replicated state, so the checks also work after a snapshot or restore. Each command returns
+ * the number of commands applied so far.
  */
 public class Tally implements StateMachine<Order, Long> {
     public static final Topic<Emitted> TOPIC = Topic.of("counts", Emitted.CODEC);
 
-    /** Few names, so that timers are often replaced and cancelled. */
+    /** The number of distinct timer names. It is small so that timers are often replaced and canceled. */
     private static final int TIMER_NAMES = 6;
 
     private static final int MAX_DELAY_MILLIS = 1_500;
 
     /**
-     * An event.
+     * An event that this state machine emits.
      *
-     * @param sequence counts the group's events from 1; 0 for one of a refused command
-     * @param index that of its command's entry
+     * @param sequence the event's number within its group, starting at 1; 0 if a refused command emitted the event
+     * @param index the log index of the command that emitted the event
      */
     public record Emitted(long sequence, long index) {
         static final Codec<Emitted> CODEC = Codec.of(
@@ -57,9 +58,9 @@ public class Tally implements StateMachine<Order, Long> {
     }
 
     /**
-     * What the machines of a run have in common.
+     * The settings that all state machines of a run share.
      *
-     * @param keepsKeys whether no key expires during the run
+     * @param keepsKeys true if no idempotency key expires during the run
      */
     public record Rules(Layout layout, boolean keepsKeys, ViolationSink violations) {}
 
@@ -77,7 +78,10 @@ public class Tally implements StateMachine<Order, Long> {
         this.group = group;
     }
 
-    /** The machine of a group. With {@code marksDisk} it tells a host that its group is on disk. */
+    /**
+     * Creates the state machine for a group. If {@code marksDisk} is true, a group that uses effects gets a state
+     * machine that its host treats as an on-disk one.
+     */
     public static Tally of(Rules rules, int group, boolean marksDisk) {
         return group >= rules.layout.active()
                 ? new Tally(rules, group)
@@ -92,12 +96,15 @@ public class Tally implements StateMachine<Order, Long> {
         return Math.toIntExact(counts.merge(name, 1L, Long::sum));
     }
 
-    /** The last event. */
+    /** Returns the last event that this state machine emitted. */
     public Emitted lastEvent() {
         return new Emitted(count("events"), count("last event"));
     }
 
-    /** What is still to come from this group, given the machines of all groups; empty if there is nothing. */
+    /**
+     * Describes the effects of this group that are still pending, such as timers and undelivered messages. {@code all}
+     * holds the state machines of all groups.
+     */
     public List<String> pending(List<Tally> all) {
         List<String> pending = new ArrayList<>(counts.subMap("due ", "due!").keySet());
         for (int other = 0; other < all.size(); other++) {
@@ -210,7 +217,7 @@ public class Tally implements StateMachine<Order, Long> {
                         rules.layout.recipient(other),
                         new Order(Order.Kind.UNWANTED, other, next("unwanted " + other), 0, random.nextInt()));
             default -> {
-                // The backlog becomes part of the state, which all members must agree on.
+                // Add the backlog size to the state, so that the checker notices if members see different sizes.
                 counts.merge("backlogs", effects.backlog(rules.layout.recipient(other)), Long::sum);
                 effects.send(
                         rules.layout.recipient(other),
@@ -271,7 +278,10 @@ public class Tally implements StateMachine<Order, Long> {
         }
     }
 
-    /** The host applies commands to a machine around this one, which has the files. */
+    /**
+     * A variant that only marks its group as on-disk. The host applies commands to a wrapper around this state machine,
+     * and the wrapper owns the files.
+     */
     private static final class OnDisk extends Active implements DiskStateMachine<Order, Long> {
         OnDisk(Rules rules, int group) {
             super(rules, group);

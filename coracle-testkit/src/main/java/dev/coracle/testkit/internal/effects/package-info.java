@@ -1,5 +1,6 @@
 /**
- * The application with which the simulation tries events, timers, messages and keys, and the checks of their promises.
+ * The test application that exercises events, timers, messages and idempotency keys in the simulation, and the checks
+ * of their guarantees.
  *
  * <p>Internal: not covered by the API's compatibility promise.
  */

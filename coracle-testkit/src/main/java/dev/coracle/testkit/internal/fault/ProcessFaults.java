@@ -48,7 +48,8 @@ public final class ProcessFaults {
             }
             case SLOW_MACHINE -> {
                 machine.setSlowMachine(random.nextLong(3 * Timing.ELECTION_NANOS));
-                // It stays so, since an overloaded host must keep every promise.
+                // The host stays marked as overloaded after the repair, because all guarantees must also hold on an
+                // overloaded host.
                 machine.setOverloaded(true);
                 timer.repairLater(random, () -> machine.setSlowMachine(0));
                 yield true;

@@ -25,8 +25,9 @@ public final class AvailabilityCheck {
     public static final int ELECTION_TIMEOUTS = 20;
 
     /**
-     * What a group on some of the hosts may take in addition until its hosts have logged their new addresses. If the root group has a leader without one of
-     * its hosts, the others look for that host only after a probe of its old address has timed out, which takes two seconds.
+     * The extra election timeouts allowed for a group whose hosts have not yet recorded their new addresses. If the
+     * root group has a leader without one of these hosts, the others search for that host only after a probe of its old
+     * address has timed out, which takes two seconds.
      */
     private static final int ELECTION_TIMEOUTS_OF_PROBE =
             (int) (Duration.ofSeconds(2).toNanos() / Timing.ELECTION_NANOS);
@@ -69,7 +70,10 @@ public final class AvailabilityCheck {
         check(victim, random, () -> {});
     }
 
-    /** The same, and runs {@code ended} when the trial has succeeded or given up. */
+    /**
+     * Repairs a majority of the voters, and starts checking that this majority can commit a write. Runs {@code ended}
+     * when the check has succeeded or given up.
+     */
     void check(int victim, SplittableRandom random, Runnable ended) {
         Runnable end = () -> {
             ended.run();
@@ -131,7 +135,9 @@ public final class AvailabilityCheck {
         /** The number of election timeouts since this trial last repaired a host or started a member. */
         private int waited;
 
-        /** Whether a healthy host has had an outdated address of another one during that time. */
+        /**
+         * Whether a healthy host has had an outdated address for another healthy host since the last repair or start.
+         */
         private boolean mayProbe;
 
         private boolean over;
