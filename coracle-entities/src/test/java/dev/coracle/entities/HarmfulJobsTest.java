@@ -4,7 +4,9 @@ import static dev.coracle.entities.Account.BOOKED;
 import static dev.coracle.entities.Account.TYPE;
 import static dev.coracle.entities.Account.rule;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
+import dev.coracle.Codec;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.RecordingEffects;
 import dev.coracle.entities.Account.Book;
@@ -21,6 +23,7 @@ import dev.coracle.entities.internal.leader.Neighbours;
 import dev.coracle.entities.internal.local.LocalTurn;
 import dev.coracle.entities.internal.schema.Schema;
 import dev.coracle.entities.internal.shard.MapShard;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,11 +44,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HarmfulJobsTest {
     private static final Instant START = Instant.ofEpochSecond(1_000_000);
 
-    private final Neighbours neighbours = new Neighbours();
-    private final List<MapShard> shards = IntStream.range(0, 8)
-            .mapToObj(i -> new MapShard(TYPE, "accounts/" + i, neighbours))
-            .toList();
-    private final MapShard first = shards.get(0);
+    private List<MapShard> shards = newShards();
+    private MapShard first = shards.get(0);
     private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
     private final Queue<LocalTurn.LocalCall> calls = new ArrayDeque<>();
 
@@ -61,6 +61,26 @@ class HarmfulJobsTest {
     private long roomBytes = Long.MAX_VALUE;
     private int second;
     private final List<Batch> applied = new ArrayList<>();
+
+    private static List<MapShard> newShards() {
+        Neighbours neighbours = new Neighbours();
+        return IntStream.range(0, 8)
+                .mapToObj(i -> new MapShard(TYPE, "accounts/" + i, neighbours))
+                .toList();
+    }
+
+    /** Keeps only the rows. */
+    private void restart() {
+        List<MapShard> before = shards;
+        shards = newShards();
+        first = shards.get(0);
+        for (int i = 0; i < shards.size(); i++) {
+            byte[] snapshot = Codec.list(Codec.records(Batch.Write.class))
+                    .encode(before.get(i).rows());
+            MapShard shard = shards.get(i);
+            assertThatNoException().isThrownBy(() -> shard.restore(new ByteArrayInputStream(snapshot)));
+        }
+    }
 
     private boolean step(MapShard shard) {
         Batch batch = (Batch) shard.decide(new LocalTurn(calls, START.plusSeconds(second), 0) {
@@ -106,6 +126,7 @@ class HarmfulJobsTest {
             if (hasEnded) {
                 hasEnded = false;
                 ends.add(second++);
+                restart();
             }
         }
     }
@@ -191,6 +212,19 @@ class HarmfulJobsTest {
         }
         assertThat(booked).hasSize(1520);
         assertThat(applied).allMatch(batch -> batch.messages().isEmpty());
+    }
+
+    @Test
+    void aSlowFailoverOfOneShardDelaysNoOtherShard() {
+        MapShard other = shards.get(1);
+        schedule(first, "ann", 1, new Book(1));
+        schedule(other, "bob", 30, new Book(2));
+        second = 1;
+        crashUnderMark();
+        second = 30;
+        step(other);
+        step(other);
+        assertThat(booked).containsExactly(2L);
     }
 
     @Test

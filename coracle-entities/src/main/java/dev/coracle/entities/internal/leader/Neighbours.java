@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 
@@ -22,6 +23,9 @@ public final class Neighbours {
 
     private final Map<String, List<String>> pausedByGroup = new ConcurrentHashMap<>();
     private final AtomicReference<String> retryingGroup;
+
+    /** When a shard on this host first looked for jobs as a leader. It approximates the start of the host. */
+    private final AtomicLong firstTurnMillis = new AtomicLong(Long.MAX_VALUE);
 
     public Neighbours() {
         this(new AtomicReference<>(""));
@@ -51,6 +55,8 @@ public final class Neighbours {
                         group,
                         (key, before) ->
                                 mark == null ? null : mark.ifUnfinished().timeMillis());
+            } else {
+                markedSince.putIfAbsent(group, 0L);
             }
         }
         if (mark == null) {
@@ -69,9 +75,10 @@ public final class Neighbours {
                         .collect(Collectors.toSet());
     }
 
-    /** Returns true if a marked job has remained unfinished for so long that the hosts are probably in a crash loop. */
+    /** Returns true if a job that was marked before this host started is still unfinished, as in a crash loop. */
     boolean hasStaleMark(long nowMillis) {
-        return markedSince.values().stream().anyMatch(since -> nowMillis - since > STALE_MILLIS);
+        long limit = Math.min(firstTurnMillis.accumulateAndGet(nowMillis, Math::min), nowMillis - STALE_MILLIS);
+        return markedSince.values().stream().anyMatch(since -> since < limit);
     }
 
     /**
