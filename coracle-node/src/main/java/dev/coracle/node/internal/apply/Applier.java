@@ -46,7 +46,7 @@ public final class Applier extends ApplicationAgent {
     private final Queue<ApplyWork> work;
     private final Queue<ApplyWork> finished;
 
-    /** Tells the event loop of finished tasks, and of the applied index. */
+    /** Notifies the event loop that tasks have finished, and passes it the applied index. */
     private final LongConsumer onDone;
     /** Creates the {@code RestoreException} for a snapshot that cannot be restored; its constructor is not public. */
     private final BiFunction<SnapshotMetadata, Exception, StorageException> restoreFailure;

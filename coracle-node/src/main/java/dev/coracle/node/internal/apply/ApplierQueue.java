@@ -47,7 +47,7 @@ public final class ApplierQueue {
      */
     private int outstanding;
 
-    /** Roughly the bytes of the tasks that were added since there were none. */
+    /** The approximate size in bytes of all tasks added since the queue was last empty. */
     private long weight;
 
     /** The applied index that the state machine will have reached after all queued work. */
@@ -90,7 +90,7 @@ public final class ApplierQueue {
         return outstanding > 0;
     }
 
-    /** Tells whether the unfinished tasks are only a few small commands and reads. */
+    /** Checks whether the unfinished tasks consist of only a few small commands and reads. */
     public boolean holdsLittle() {
         return weight < LITTLE_BYTES;
     }

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 public final class Lifecycle {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
 
-    /** What log lines call the node. */
+    /** The node's name in log messages. */
     private final String name;
 
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();

@@ -63,10 +63,13 @@ public final class NodeSettings implements Cloneable {
     /** The size to which the log cache shrinks once its entries have been applied here and stored by all followers. */
     public long usedLogCacheBytes = 2 << 20;
 
-    /** The memory that this node shares with others, or null if it has its process to itself. */
+    /** The memory budgets that this node shares with the other nodes of its host, or null if it shares none. */
     public @Nullable Budgets budgets;
 
-    /** The fraction of a tick by which ticks follow the multiples of their length, or null to count from the start. */
+    /**
+     * The offset of each tick from a multiple of the tick length, as a fraction of a tick. If null, ticks are counted
+     * from the node's start.
+     */
     public @Nullable Double tickPhase;
 
     public int failoverRotation;
@@ -86,7 +89,7 @@ public final class NodeSettings implements Cloneable {
 
     public HeartbeatNotes heartbeatNotes = HeartbeatNotes.NONE;
 
-    /** Returns the most that one request or entry counts against a limit. */
+    /** Returns the maximum number of bytes that one request or entry counts against a limit. */
     public long largestEntryBytes() {
         return (long) maxProposalBytes + REQUEST_OVERHEAD_BYTES;
     }

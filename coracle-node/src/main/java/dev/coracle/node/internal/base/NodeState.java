@@ -131,7 +131,10 @@ public final class NodeState {
         }
     }
 
-    /** Shows an applied index before the event loop knows it. Called by the applier; the commit index must have been published. */
+    /**
+     * Publishes an applied index in the view before the event loop has learned of it. Called by the applier. The
+     * corresponding commit index must already be published.
+     */
     public synchronized void publishApplied(long index) {
         NodeView shown = view;
         if (index > shown.applied()) {

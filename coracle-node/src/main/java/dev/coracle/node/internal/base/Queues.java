@@ -18,7 +18,10 @@ public final class Queues {
                 : new MpscGrowableAtomicArrayQueue<>(INITIAL_CAPACITY, capacity);
     }
 
-    /** Returns a queue between the event loop and a worker. The loop must limit the items that have not come back. */
+    /**
+     * Returns an unbounded queue between the event loop and a worker. The event loop must limit the number of
+     * outstanding items itself.
+     */
     public static <T> Queue<T> ofWork() {
         return new SpscUnboundedAtomicArrayQueue<>(INITIAL_CAPACITY);
     }

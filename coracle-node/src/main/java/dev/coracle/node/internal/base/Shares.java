@@ -15,7 +15,10 @@ public final class Shares {
 
     private final AtomicBoolean woken = new AtomicBoolean();
 
-    /** Opens the shares. {@code wakeLoop} runs when room was reserved for one of them. */
+    /**
+     * Opens this node's share of each budget. {@code wakeLoop} runs when capacity has been reserved for a share that
+     * was waiting for it.
+     */
     public Shares(NodeSettings settings, Runnable wakeLoop) {
         Budgets budgets = settings.budgets;
         if (budgets == null) {
@@ -43,19 +46,19 @@ public final class Shares {
         return cache.isLimited();
     }
 
-    /** Tells whether room was reserved for a share since the last call. */
+    /** Checks whether capacity has been reserved for any share since the last call. */
     public boolean takeWoken() {
         return woken.get() && woken.getAndSet(false);
     }
 
-    /** Returns the reserved room that the node did not take. */
+    /** Releases the reserved capacity that the node did not use. */
     public void releaseReserved() {
         proposed.releaseReserved();
         applying.releaseReserved();
         catchUp.releaseReserved();
     }
 
-    /** Returns all that the node holds, for good. */
+    /** Permanently releases all capacity that the node holds. */
     public void close() {
         requests.close();
         incoming.close();

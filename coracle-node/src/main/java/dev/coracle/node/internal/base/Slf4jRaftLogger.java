@@ -9,7 +9,10 @@ import org.slf4j.LoggerFactory;
  * TRACE, because the core logs several lines for each write.
  */
 public final class Slf4jRaftLogger implements RaftLogger {
-    /** Ends a warning that the core shares with etcd. Any slow start causes it, and it needs no action. */
+    /**
+     * The suffix of a warning that the Raft core inherits from etcd. The warning is downgraded, because any slow start
+     * causes it and it needs no action.
+     */
     private static final String PENDING_CHANGES = "there are still pending configuration changes to apply";
 
     private final Logger logger = LoggerFactory.getLogger("dev.coracle.raft");

@@ -12,13 +12,16 @@ public final class Ticks {
     private final long tickNanos;
     private final @Nullable Double phase;
 
-    /** How many ticks a leader takes at once. With two, a heartbeat may be one tick late, so the timeout must allow for that. */
+    /**
+     * The number of ticks that a leader processes together. With two, a heartbeat may be one tick late, so the election
+     * timeout must allow for that.
+     */
     private final int leaderStride;
 
-    /** The most ticks that are counted at once. */
+    /** The maximum number of ticks that one call of {@link #takeDue} returns. */
     private int maxDue;
 
-    /** How many ticks may become due before the event loop needs a turn. */
+    /** The number of ticks that may become due before the event loop must run again. */
     private int stride = 1;
 
     /** Whether {@link #takeDue} has been called. Its first call sets the time from which ticks are counted. */
@@ -50,8 +53,8 @@ public final class Ticks {
     public int takeDue(long nowNanos) {
         if (!started) {
             started = true;
-            // Counting starts at the next moment of the phase. The last one would cut the first tick short, and with it
-            // the time for which a restarted node withholds its vote.
+            // Start counting at the next aligned tick time. Starting at the previous one would shorten the first tick,
+            // and with it the period in which a restarted node must not vote.
             upToNanos = phase == null
                     ? nowNanos
                     : nowNanos + Math.floorMod((long) (phase * tickNanos) - nowNanos, tickNanos);
@@ -64,36 +67,36 @@ public final class Ticks {
         return (int) Math.min(due, maxDue);
     }
 
-    /** Tells whether the ticks fall at given moments, at which the event loop must ask to be run. */
+    /** Checks whether ticks are aligned to fixed times, at which the event loop must schedule its own wake-ups. */
     public boolean havePhase() {
         return phase != null;
     }
 
-    /** Returns the time until the event loop must take its ticks. */
+    /** Returns the time until the event loop must process its due ticks. */
     public long restNanos(long nowNanos) {
         return started ? Math.max(0, upToNanos + stride * tickNanos - nowNanos) : 0;
     }
 
     /**
-     * Lets a leader whose thread is shared rest until its next heartbeat. All leaders with the same phase choose the same
-     * ticks, so their heartbeats share a frame.
+     * Lets a leader on a shared thread sleep until its next heartbeat. All leaders with the same tick offset wake at
+     * the same ticks, so their heartbeats share a network frame.
      */
     public void restAsLeader() {
         setStride(leaderStride - Math.floorMod(Math.floorDiv(upToNanos, tickNanos), leaderStride));
     }
 
     /**
-     * Lets any other node rest until a heartbeat is overdue, so that an idle follower needs no turns but those for its
-     * messages. A turn takes the ticks before the messages, so they count as if each had been taken in time.
+     * Lets a non-leader sleep until a heartbeat is overdue, so that an idle follower wakes only for messages. The event
+     * loop processes ticks before messages, so the delayed ticks have the same effect as punctual ones.
      */
     public void restAsFollower(long leaderHeardAtTick) {
         setStride((int) Math.max(1, leaderHeardAtTick + leaderStride + 1 - count));
     }
 
     /**
-     * Ticks that are missed beyond the stride are skipped. On an overloaded host, time then slows down. Otherwise late leaders
-     * would send extra heartbeats and late followers would campaign, which would add to the load. Slow ticks are safe, because a
-     * leader's lease ends by the clock.
+     * Sets how many ticks may become due between iterations of the event loop. Further missed ticks are skipped, so
+     * Raft's time slows down on an overloaded host. Otherwise late leaders would send extra heartbeats and late
+     * followers would campaign, adding to the load. Slow ticks are safe, because leader leases expire by the clock.
      */
     private void setStride(int ticks) {
         stride = ticks;

@@ -34,8 +34,8 @@ public final class CommitStallDetector {
     private long waitedTicks;
 
     /**
-     * Serves to detect that some voter is catching up, which changes this sum. It adds up the match indexes of the
-     * other voters, counting each only up to {@code awaitedIndex}.
+     * The sum of the other voters' match indexes, each capped at {@code awaitedIndex}. A change in this sum shows that
+     * a voter is catching up.
      */
     private long storedSum;
 

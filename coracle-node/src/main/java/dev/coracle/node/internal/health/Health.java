@@ -85,7 +85,7 @@ public final class Health {
         }
     }
 
-    /** Tells whether the state machine has been in one call since the last tick but one. */
+    /** Checks whether the current state machine call has lasted for at least two ticks. */
     public boolean isInLongCall() {
         return stalledTicks > 1 && activity.isInCall();
     }

@@ -54,7 +54,10 @@ public final class Readiness {
      */
     private boolean caughtUp;
 
-    /** Whether the snapshot of the start is still being restored. The applied index counts it from the beginning. */
+    /**
+     * Whether the snapshot found at startup is still being restored. The applied index already includes that snapshot,
+     * so it cannot show this.
+     */
     private boolean restoring;
 
     public Readiness(NodeSettings settings, NodeState nodeState, Ticks ticks, StoredLog log, Health health) {

@@ -62,7 +62,10 @@ public final class FastFailover {
     private long dueNanos;
     private int campaigns;
 
-    /** The id at which the rotated order begins. An id is lower than another if it follows this one more closely. */
+    /**
+     * The node ID that comes first in this group's rotated campaign order. IDs are compared by their distance after
+     * this ID.
+     */
     private long firstId;
 
     /**

@@ -140,7 +140,8 @@ public final class LeaderHandover {
         if (leaderNow == pending.target) {
             pending.done(leaderNow);
         } else if (leaderNow == id && core.status().transferee() != pending.target) {
-            // The caller may now change the members instead, which the core would refuse during an offer.
+            // Postpone the next automatic leadership transfer. The caller may now try a membership change instead,
+            // which the Raft core would refuse during a transfer.
             nextOfferTick = Math.max(nextOfferTick, ticks.now() + pauseTicks / PAUSE_TIMEOUTS);
             resumeLeavingJoint();
             pending.fail(new Failure(

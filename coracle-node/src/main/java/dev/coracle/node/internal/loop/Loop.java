@@ -77,10 +77,14 @@ import org.jspecify.annotations.Nullable;
  * the order of the writes, and before the core is told of each.
  */
 public final class Loop extends NodeAgent {
-    /** After this time a stopped loop repeats the cleanup, which may have failed on a full heap. */
+    /**
+     * The interval at which a stopped event loop retries its cleanup, which may have failed because the heap was full.
+     */
     private static final long STOPPED_REST_NANOS = 1_000_000_000;
 
-    /** A turn with less work than this has reached the limit of none of its steps. */
+    /**
+     * An iteration that handles fewer items than this cannot have reached the per-iteration limit of any of its steps.
+     */
     private static final int SMALL_TURN = 256;
 
     private final long id;
@@ -94,7 +98,10 @@ public final class Loop extends NodeAgent {
     private final Shares shares;
     private final long tickNanos;
 
-    /** Whether the largest request is admitted while a few small ones that were answered still count. */
+    /**
+     * Whether the byte limit is large enough to admit the largest request while a few small, completed requests still
+     * count against it.
+     */
     private final boolean hasSpareBytes;
 
     private final NodeState nodeState;
@@ -138,12 +145,13 @@ public final class Loop extends NodeAgent {
     private volatile Runnable help = this::wake;
 
     /**
-     * Whether the applier's finished tasks can wait for the next turn, which comes with a tick at the latest. Their callers have
-     * been answered, so a host spends no turn on them unless they hold something up.
+     * Whether the applier's finished tasks may wait for the event loop's next iteration, at the latest at the next
+     * tick. Their callers already have responses, so a host does not wake the loop for them unless they block other
+     * work.
      */
     private volatile boolean collectsLater;
 
-    /** Whether other nodes' loops run on the same thread. Set before the first turn. */
+    /** Whether other nodes' event loops run on this loop's thread. Set before the first iteration. */
     private boolean sharesThread;
 
     private BooleanSupplier threadIsOverloaded = () -> false;
@@ -289,17 +297,20 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Prepares this loop for a thread that other loops share. When it is late, it skips the missed ticks, and
-     * between heartbeats it takes several at once. After the node's stop, the caller must call {@link #closeViews}.
+     * Prepares this event loop to share a thread with other loops. The loop then skips missed ticks when it runs late,
+     * and processes several ticks together between heartbeats. After the node stops, the caller must call
+     * {@link #closeViews}.
      *
-     * @param isOverloaded asked in each turn; while it is true, the node makes fewer and larger batches
+     * @param isOverloaded checked in each iteration; while it returns true, the node forms fewer and larger batches
      */
     public void shareThread(BooleanSupplier isOverloaded) {
         sharesThread = true;
         threadIsOverloaded = isOverloaded;
     }
 
-    /** Tells whether {@link #restNanos} covers the ticks. Otherwise the loop needs a turn every half tick. */
+    /**
+     * Checks whether {@link #restNanos} accounts for the next tick. If not, the event loop must be run every half tick.
+     */
     public boolean restsUntilTick() {
         return ticks.havePhase();
     }
@@ -321,7 +332,8 @@ public final class Loop extends NodeAgent {
         if (!ticks.havePhase()) {
             return rest;
         }
-        // A due tick is not taken while the queue of disk writes is full.
+        // Do not wake up for a due tick while the queue of disk writes is full, because the tick could not be
+        // processed.
         return openRequests.restNanos(
                 nowNanos, Math.min(rest, writes.hasRoom() ? ticks.restNanos(nowNanos) : tickNanos));
     }
@@ -376,7 +388,8 @@ public final class Loop extends NodeAgent {
         rareWork += planCollection();
         // Wake the state machine's thread first, so that it works while the messages are being sent.
         applier.feed();
-        // Behind other loops a commit takes longer than the usual delay of its announcement.
+        // Delay commit announcements longer under load. On a shared thread, the next commit takes longer than the usual
+        // delay.
         outbox.expectMore(overloaded
                 || (sharesThread && proposals.size() + openRequests.waiting().size() > 0));
         if (outbox.restNanos(nowNanos) == 0) {
@@ -403,7 +416,10 @@ public final class Loop extends NodeAgent {
         return sharesThread && !mayHaveLeftWork ? 0 : work + rareWork;
     }
 
-    /** Decides about {@link #collectsLater}. Returns 1 if the applier may have just finished something without a signal. */
+    /**
+     * Updates {@link #collectsLater}. Returns 1 if the applier may have just finished a task without waking the event
+     * loop.
+     */
     private int planCollection() {
         boolean later = sharesThread
                 && hasSpareBytes
@@ -427,7 +443,7 @@ public final class Loop extends NodeAgent {
         }
     }
 
-    /** Gives back what the node holds of its host's budgets, or keeps in memory outside them, without needing it. */
+    /** Releases budget capacity and other memory that the node holds but no longer needs. */
     private void returnUnusedMemory() {
         shares.releaseReserved();
         shares.applying.setHanging(health.isInLongCall());
@@ -535,8 +551,9 @@ public final class Loop extends NodeAgent {
             electionPolicy.tick();
             log.resumeReads(core::entriesFetched);
             if (nodeState.isLeader() || (!writes.diskHangs() && log.readFailure() == null)) {
-                // A follower with a hung disk gets no ticks: it would campaign, but could not persist its own vote.
-                // Nor does one that cannot read its log, which a campaign searches for changes of members.
+                // A follower with a hung disk gets no ticks: it would campaign, but could not persist its own vote. The
+                // same applies to a follower that cannot read its log, because a campaign scans the log for
+                // configuration changes.
                 core.tick();
             }
         }
@@ -557,7 +574,10 @@ public final class Loop extends NodeAgent {
         return due;
     }
 
-    /** Stops reading entries for a follower until it answers a heartbeat, so that it leaves the budget to others. */
+    /**
+     * Stops reading entries for an unresponsive follower until it responds to a heartbeat, which frees the memory
+     * budget for other followers.
+     */
     private void onSilentFollower(long follower) {
         log.dropFetched(follower);
         core.reportUnreachable(follower);

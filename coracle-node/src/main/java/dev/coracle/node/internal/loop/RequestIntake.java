@@ -41,7 +41,10 @@ final class RequestIntake {
     private final LeaderHandover handover;
     private final StatusReporter statusReporter;
 
-    /** The request that has left the queue and is not tracked yet. It stays here if tracking it fails on a full heap. */
+    /**
+     * The request that has been removed from the queue but is not tracked yet. This field keeps the request from being
+     * lost if tracking it runs out of memory.
+     */
     private @Nullable Request<?> untracked;
 
     RequestIntake(

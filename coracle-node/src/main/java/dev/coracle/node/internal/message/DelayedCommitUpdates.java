@@ -20,7 +20,10 @@ final class DelayedCommitUpdates {
      */
     private static final long WAIT_NANOS = 1_000_000;
 
-    /** The same while a later message is sure to follow. It covers a commit on a host with many busy groups. */
+    /**
+     * How long a commit update may be delayed when a later message is certain to follow. This covers the duration of a
+     * commit on a host with many busy groups.
+     */
     private static final long LONG_WAIT_NANOS = 20_000_000;
 
     /** The delayed updates, in the order in which they will be sent. */
@@ -31,7 +34,10 @@ final class DelayedCommitUpdates {
 
     private long waitNanos = WAIT_NANOS;
 
-    /** Lengthens the delay, also of the waiting updates, for as long as another append or commit is expected. */
+    /**
+     * Selects the longer delay while another append or commit is expected. This also affects updates that are already
+     * waiting.
+     */
     void expectMore(boolean expected) {
         waitNanos = expected ? LONG_WAIT_NANOS : WAIT_NANOS;
     }

@@ -39,7 +39,10 @@ public final class Inbox implements Transport.Inbound {
      */
     private static final int MAX_SNAPSHOTS = 64;
 
-    /** Up to this many queued messages, one without entries is accepted even if the host's budget has no room. */
+    /**
+     * While fewer than this many messages are queued, a message without entries is accepted even if the host's memory
+     * budget is exhausted.
+     */
     private static final int GUARANTEED_MESSAGES = 256;
 
     /**
@@ -84,7 +87,10 @@ public final class Inbox implements Transport.Inbound {
     /** The data that each peer last attached to a heartbeat or heartbeat reply. Newer data replaces older data. */
     private final ConcurrentSkipListMap<Long, byte[]> notes = new ConcurrentSkipListMap<>();
 
-    /** Set after a note, a report or a refusal was added. */
+    /**
+     * Whether heartbeat data, a transport report or a refused connection has been recorded since the event loop last
+     * checked.
+     */
     private volatile boolean hasEvents;
 
     private volatile Runnable wakeUp = () -> {};
@@ -145,7 +151,8 @@ public final class Inbox implements Transport.Inbound {
         }
         if (!share.tryTake(size)) {
             if (!message.entries().isEmpty() || messages.size() >= GUARANTEED_MESSAGES) {
-                // Drop it, since a pause would hold up the heartbeats behind it. The leader sends entries again.
+                // Drop the message, because pausing the connection would delay the heartbeats behind it. The leader
+                // will resend the entries.
                 return true;
             }
             share.take(size);
@@ -203,7 +210,10 @@ public final class Inbox implements Transport.Inbound {
         signal.run();
     }
 
-    /** Tells whether notes, reports or refusals have come since the last call. The event loop must then poll them all. */
+    /**
+     * Checks whether heartbeat data, transport reports or refused connections have arrived since the last call. If so,
+     * the event loop must poll all three.
+     */
     public boolean takeHasEvents() {
         boolean any = hasEvents;
         if (any) {
@@ -237,8 +247,8 @@ public final class Inbox implements Transport.Inbound {
     }
 
     /**
-     * Returns what the polled entries still hold of the host's budget. The caller releases it once they are written.
-     * Only the event loop calls this.
+     * Returns and resets the number of bytes that polled entries still hold in the host's budget. The caller releases
+     * those bytes once the entries are written. Only the event loop calls this.
      */
     public long takePolledBytes() {
         long polled = polledBytes;

@@ -12,12 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Schedules many agents with one queue of ready agents and one queue of timers. At most one thread runs an agent at a
- * time, and each of its turns happens before the next. Callers first queue their work and then wake the agent;
- * {@code doWork} is then called again.
+ * Schedules many agents (background workers) with one ready queue and one timer queue. A <em>turn</em> is one
+ * uninterrupted run of an agent. At most one thread runs an agent at a time, and each turn happens-before the next.
+ * Callers first queue their work and then wake the agent, which guarantees another call of {@code doWork}.
  *
- * <p>Waking and scheduling agents allocates nothing, so a full heap cannot lose a wake-up. For the same reason the lock
- * is a monitor.
+ * <p>Waking and scheduling agents allocates no memory, so a full heap cannot lose a wake-up. The lock is a monitor for
+ * the same reason.
  */
 public abstract sealed class AgentPool permits Rounds, GrowingPool {
     /** A time span that stands for "no limit", and is small enough for differences of times not to overflow. */
@@ -31,7 +31,10 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
     /** Guards the fields below, and is notified when an agent is removed. Never held while an agent or handler runs. */
     final Object lock = new Object();
 
-    /** Has room for all agents. An agent has at most one timer. Waking it leaves the timer, which usually stays right. */
+    /**
+     * The agents' timers, with capacity for one per agent. Waking an agent does not cancel its timer, because the timer
+     * usually remains correct.
+     */
     private final Timers timers = new Timers();
 
     /** The number of agents that have not been removed. */
@@ -49,12 +52,12 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         this.clock = clock;
     }
 
-    /** Finds a thread for the agents that are ready. The caller holds the lock. */
+    /** Assigns a thread to the agents that are ready. The caller must hold the lock. */
     abstract void dispatch();
 
     /**
-     * Lets a thread make many agents ready before another one is woken, which would otherwise take the processor from it for each
-     * agent, and go back to sleep.
+     * Lets a thread make many agents ready before a pool thread is woken. Otherwise the pool thread would preempt the
+     * caller for each agent, and then go back to sleep.
      *
      * @param condition true for a thread that is certain to call {@link #dispatchReady} soon
      */
@@ -64,7 +67,7 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         }
     }
 
-    /** Finds a thread if any agent is ready. */
+    /** Assigns a thread to the ready agents, if there are any. */
     public final void dispatchReady() {
         synchronized (lock) {
             if (first != null) {
@@ -73,7 +76,7 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         }
     }
 
-    /** Sees to it that an agent that has become ready gets a thread. The caller holds the lock. */
+    /** Ensures that an agent that has just become ready gets a thread. The caller must hold the lock. */
     void onReady() {
         if (!dispatchesLater.getAsBoolean()) {
             dispatch();
@@ -103,7 +106,10 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         }
     }
 
-    /** Ensures that the agent checks for work again, and tells whether it has joined the queue. Needs the lock. */
+    /**
+     * Ensures that the agent checks for work again, and returns whether it was added to the ready queue. The caller
+     * must hold the lock.
+     */
     private boolean signal(Handle handle, long now) {
         handle.signalled = true;
         if (!handle.resting) {
@@ -140,8 +146,8 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
     }
 
     /**
-     * Removes an agent after its turn, queues it again, or lets it rest. The caller holds the lock, and must see to it
-     * that a thread looks at both queues afterwards.
+     * Removes, requeues or suspends an agent after it has run. The caller must hold the lock, and must ensure that a
+     * thread checks the ready queue and the timers afterward.
      */
     final void settle(Handle handle) {
         handle.runner = null;
@@ -166,7 +172,9 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         }
     }
 
-    /** Signals the next agent whose time has come, and tells whether there was one. The caller holds the lock. */
+    /**
+     * Wakes the next agent whose timer has expired, and returns whether there was one. The caller must hold the lock.
+     */
     final boolean maybeFireTimer(long now) {
         Handle handle = timers.earliest();
         if (handle == null || handle.dueNanos - now > 0) {
@@ -196,15 +204,15 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         }
     }
 
-    /** An agent's place in a pool. The agent is resting, ready, running or removed. */
+    /** An agent's registration in a pool. The agent is sleeping, ready, running or removed. */
     public final class Handle {
         private final Agent agent;
         private final long maxSleepNanos;
         private final Consumer<Throwable> onError;
 
         /**
-         * Whether another call of {@code doWork} is certain to come, unless the agent is removed. False while the agent
-         * rests. Cleared only just before such a call, so whoever sees it set needs no lock.
+         * Whether another call of {@code doWork} is guaranteed, unless the agent is removed. False while the agent
+         * sleeps. The flag is cleared only just before such a call, so a thread that sees it set can skip the lock.
          */
         private volatile boolean signalled;
 
@@ -214,7 +222,10 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         /** Whether no further call of {@code doWork} may begin. */
         private volatile boolean withdrawn;
 
-        /** The thread that has taken the agent from the ready queue and not settled it yet. Written under the lock. */
+        /**
+         * The thread that has taken the agent from the ready queue and has not yet returned it to the pool. Written
+         * under the lock.
+         */
         private volatile @Nullable Thread runner;
 
         // Written only under the pool's lock.
@@ -228,7 +239,7 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         @Nullable
         Handle next;
 
-        // The outcome of the latest turn. Accessed only by the runner.
+        // The outcome of the agent's latest run. Accessed only by the thread that runs the agent.
         long turnEndNanos;
         long turnNanos;
         private long restNanos;
@@ -245,7 +256,10 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
             wake(true);
         }
 
-        /** Like {@link #wake()}, but without {@code dispatch} the caller must see to it that the queue is served. */
+        /**
+         * Ensures that the agent checks for work again. If {@code dispatch} is false, no thread is woken, and the
+         * caller must ensure that the ready queue is processed.
+         */
         void wake(boolean dispatch) {
             // The agents' queues use only release writes. Without a full fence, the read below could be reordered
             // before the caller's write, and the wake-up could be lost.
@@ -289,8 +303,8 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         }
 
         /**
-         * Returns the time until the next multiple of the longest sleep. Agents with the same limit thus become ready
-         * together, and share one wake-up of a thread.
+         * Returns the time until the next multiple of the agent's maximum sleep time. Agents with the same maximum thus
+         * become ready together, and share one thread wake-up.
          */
         private long untilPoll(long now) {
             return maxSleepNanos >= FOREVER_NANOS ? FOREVER_NANOS : maxSleepNanos - Math.floorMod(now, maxSleepNanos);
@@ -309,14 +323,15 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         }
 
         /**
-         * After {@link #finish} or {@link #withdraw}, waits until no other thread runs the agent or will run it. After
-         * {@code withdraw} this needs no free thread. An interrupt does not end the wait, and is kept.
+         * Waits until no other thread runs the agent or will run it. Call this after {@link #finish} or
+         * {@link #withdraw}; after {@code withdraw} it needs no free pool thread. The wait is uninterruptible, and
+         * preserves the interrupt flag.
          */
         public void awaitEnd() {
             awaitEnd(clock.nanoTime() + FOREVER_NANOS);
         }
 
-        /** Like {@link #awaitEnd()}, but returns false at the deadline. */
+        /** Waits like {@link #awaitEnd()}, but returns false if the deadline passes first. */
         public boolean awaitEnd(long deadlineNanos) {
             boolean interrupted = false;
             try {

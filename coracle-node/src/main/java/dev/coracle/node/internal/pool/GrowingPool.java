@@ -24,25 +24,33 @@ import org.slf4j.LoggerFactory;
  * workers are blocked. It sleeps without a time limit while there is no timer and no agent waits.
  */
 public final class GrowingPool extends AgentPool {
-    /** How often the timekeeper looks at the workers while agents wait. */
+    /**
+     * The interval at which the monitoring thread samples the workers' states while agents are waiting for a thread.
+     */
     static final long LOOK_NANOS = 5_000_000;
 
-    /** For so long, a worker runs one agent after another before it passes their output on and wakes a second worker. */
+    /** How long a worker runs agents back to back before it flushes their output and wakes a second worker. */
     private static final long BATCH_NANOS = 250_000;
 
-    /** A turn is long after this many looks. Looks are counted, so that a pause of the process makes no turn long. */
+    /**
+     * An agent's run counts as long after this many samples. Counting samples instead of time keeps a process pause
+     * from making a run look long.
+     */
     private static final int LONG_LOOKS = 4;
 
-    /** A turn that has computed for this many looks, two seconds, counts as blocked. */
+    /** An agent that has used the CPU for this many samples (two seconds) counts as blocked. */
     private static final int HUNG_LOOKS = 400;
 
-    /** Selects the latest eight looks from a worker's history. */
+    /** A bit mask that selects the latest eight samples from a worker's history. */
     private static final int RECENT_LOOKS = 0xff;
 
-    /** How many workers may be replaced that compute, which may be mere overload. */
+    /**
+     * The maximum number of CPU-bound workers to replace. The limit is low because such workers may only indicate
+     * overload.
+     */
     private static final int MAX_COMPUTING = 8;
 
-    /** How long the pool waits before it repeats a step of its own that has failed. */
+    /** The backoff before the pool retries a failed internal operation. */
     private static final long RETRY_NANOS = 20_000_000;
 
     private static final long KEEP_ALIVE_NANOS = 5_000_000_000L;
@@ -62,13 +70,19 @@ public final class GrowingPool extends AgentPool {
     /** The sleeping workers. The last is woken first. */
     private final List<Worker> idle;
 
-    /** The number of workers that were started or woken for a ready agent, and have not looked at the queue yet. */
+    /** The number of workers that were started or woken for a ready agent, and have not checked the ready queue yet. */
     private int arriving;
 
-    /** Null before the first agent, and while a closed pool has nothing to wait for. */
+    /**
+     * The thread that fires timers and starts workers. Null before the first agent is added, and while a closed pool
+     * has nothing to wait for.
+     */
     private @Nullable Thread timekeeper;
 
-    /** Whether the timekeeper sleeps until {@link #wakesNanos}. If not, it looks at both queues before it sleeps. */
+    /**
+     * Whether the timekeeper thread is sleeping until {@link #wakesNanos}. If not, it will check the ready queue and
+     * the timers before it sleeps.
+     */
     private boolean asleep;
 
     private long wakesNanos;
@@ -77,7 +91,7 @@ public final class GrowingPool extends AgentPool {
     private boolean closed;
 
     private final Burst.Flush wakeWorkers = new Burst.Flush() {
-        // The thread that has deferred this is held up, so each agent that waits gets a worker.
+        // The thread that deferred the dispatch is blocked, so wake a worker for each ready agent.
         @Override
         public void flush() {
             synchronized (lock) {
@@ -124,7 +138,10 @@ public final class GrowingPool extends AgentPool {
         return handle;
     }
 
-    /** Lets all threads end as soon as they are idle. Does not wait. Agents still run, on new threads if need be. */
+    /**
+     * Lets all threads exit as soon as they are idle, without waiting for them. Remaining agents still run, on new
+     * threads if necessary.
+     */
     public void close() {
         synchronized (lock) {
             closed = true;
@@ -150,7 +167,7 @@ public final class GrowingPool extends AgentPool {
         }
     }
 
-    /** One worker suffices, since it wakes others if it does not get through the queue quickly. */
+    /** Wakes at most one worker. That worker wakes others if it cannot drain the ready queue quickly. */
     @Override
     void dispatch() {
         if (idle.isEmpty()) {
@@ -183,7 +200,8 @@ public final class GrowingPool extends AgentPool {
         if (workers.size() < baseThreads) {
             return waiting.readyNanos;
         }
-        // A pool that had to grow looks even if agents wait only briefly, or it would stop short of what they need.
+        // Once the pool has grown, sample the workers even if agents wait only briefly. Otherwise the pool would stop
+        // growing before it has enough threads.
         boolean fresh = workers.size() == baseThreads && waiting.readyNanos - lookedNanos > 0;
         return LOOK_NANOS + (fresh ? waiting.readyNanos : lookedNanos);
     }
@@ -196,7 +214,7 @@ public final class GrowingPool extends AgentPool {
                 started.start();
                 timekeeper = started;
             } catch (OutOfMemoryError noThread) {
-                // The next agent that becomes ready tries again.
+                // The thread could not be started. The start is retried when the next agent becomes ready.
                 report(warn, noThread);
             }
         } else if (asleep && deadlineNanos - wakesNanos < 0) {
@@ -248,7 +266,7 @@ public final class GrowingPool extends AgentPool {
             Worker worker = workers.get(i);
             if (worker.taken != null && worker.looks < HUNG_LOOKS) {
                 worker.looks++;
-                // A long turn that was found to wait is not examined again.
+                // Do not sample a worker again once it has been found blocked in a long run.
                 worker.examined = worker.looks > LONG_LOOKS && worker.isWaiting();
             }
         }
@@ -295,7 +313,7 @@ public final class GrowingPool extends AgentPool {
             synchronized (lock) {
                 if (worker != null && workers.remove(worker)) {
                     arriving--;
-                    // No idle worker was woken while this one was expected.
+                    // Dispatch again, because no idle worker was woken while the new worker was expected to start.
                     dispatchReady();
                 }
             }
@@ -367,27 +385,34 @@ public final class GrowingPool extends AgentPool {
         private final Thread thread;
         private final Runnable runBatch = this::runBatch;
 
-        // Whether this worker is in the idle list, and whether it is counted as arriving.
+        // Whether this worker is in the idle list, and whether it has been woken or started but has not checked the
+        // ready queue yet.
         private boolean isIdle;
         private boolean isArriving = true;
 
-        // The agent that this worker has taken and not yet settled, and when it last looked for one.
+        // The agent that this worker is running, and the time at which the worker last checked the ready queue.
         private @Nullable Handle taken;
         private long takenNanos;
 
-        /** Whether further agents were ready then. */
+        /** Whether other agents were ready when this worker took its current agent. */
         private boolean othersWait;
 
-        /** Set by the worker without the lock. A wait for the pool's own lock is no reason to grow. */
+        /**
+         * Whether the worker is running an agent, as opposed to waiting for the pool's lock, which is no reason to grow
+         * the pool. Written by the worker without the lock.
+         */
         private volatile boolean inTurn;
 
-        /** The number of looks during the current turn. */
+        /** The number of times that this worker was sampled while running its current agent. */
         private int looks;
 
-        /** Whether {@link #history} includes the latest look. */
+        /** Whether {@link #history} includes the latest sample. */
         private boolean examined = true;
 
-        /** One bit for each look, set if the worker was waiting. The lowest is the latest. It spans turns, which may be short. */
+        /**
+         * One bit per sample, set if the worker was blocked. The lowest bit is the latest sample. The history spans
+         * agent runs, which may be short.
+         */
         private int history;
 
         Worker() {
@@ -395,7 +420,7 @@ public final class GrowingPool extends AgentPool {
             thread = threads.newThread(() -> repeat(step));
         }
 
-        /** Adds the latest look to the history. Called without the lock. */
+        /** Samples whether the worker is blocked, and adds the result to the history. Called without the lock. */
         void examine() {
             boolean waits = false;
             try {
@@ -412,7 +437,7 @@ public final class GrowingPool extends AgentPool {
             return Integer.bitCount(history) >= LONG_LOOKS;
         }
 
-        /** Whether this worker is waiting now, and not just by chance. */
+        /** Checks whether this worker is blocked now, and either has been in one long run or is blocked frequently. */
         boolean isWaiting() {
             return (history & 1) != 0 && (looks >= LONG_LOOKS || oftenWaits());
         }
@@ -428,7 +453,8 @@ public final class GrowingPool extends AgentPool {
                 if (taken != null) {
                     release(taken, now);
                 } else if (now - takenNanos >= keepAliveNanos) {
-                    // It has been idle for long, so the agents that made it wait do not need it.
+                    // Reset the history. The worker has been idle for a long time, so the agents that blocked it no
+                    // longer need it.
                     history = 0;
                 }
                 if ((closed && first == null) || (!oftenWaits() && hasSurplus(now))) {
@@ -461,7 +487,7 @@ public final class GrowingPool extends AgentPool {
                 if (othersWait && (agent.turnNanos > BATCH_NANOS || !maybeWakeLater())) {
                     dispatchReady();
                 }
-                // The flag would close any file that the agent uses on this thread.
+                // Clear the interrupt flag, which would close any file channel that the agent uses on this thread.
                 Thread.interrupted();
                 inTurn = true;
                 agent.turn(Integer.MAX_VALUE);

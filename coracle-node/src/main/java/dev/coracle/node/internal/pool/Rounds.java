@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  * runs one action for all of them, such as a flush or a sync. An agent counts as running until that action has ended.
  */
 public final class Rounds extends AgentPool implements Agent {
-    /** The second call usually finds nothing to do, which saves a further round. */
+    /**
+     * The maximum number of {@code doWork} calls per agent and round. The second call usually finds no work, which
+     * saves another round.
+     */
     private static final int CALLS_PER_TURN = 2;
 
     /** A round of more agents than this shows that the host is busy. */
@@ -19,18 +22,26 @@ public final class Rounds extends AgentPool implements Agent {
 
     private static final long BUSY_NANOS = 10_000_000;
 
-    /** The least time from the start of a large round to that of the next, so that more agents share one action. */
+    /**
+     * The minimum time between the start of a large round and the start of the next, so that more agents share one
+     * flush or sync.
+     */
     static final long PACE_NANOS = 1_500_000;
 
-    /** That time is longer after a very large round: this much for each agent, up to a maximum. */
+    /**
+     * The minimum time between rounds per agent, up to a maximum. It lengthens the interval after a very large round.
+     */
     private static final long AGENT_PACE_NANOS = 100_000;
 
     private static final long MAX_PACE_NANOS = 5_000_000;
 
-    /** Large rounds overload the host if they take more than one part in so many of the time. */
+    /** The host counts as overloaded if large rounds take more than {@code 1 / OVERLOAD_DIVISOR} of the time. */
     private static final int OVERLOAD_DIVISOR = 12;
 
-    /** How far {@link #loadUntilNanos} is ahead in an overload. The rounds of idle groups' ticks stay well below this. */
+    /**
+     * The host counts as overloaded when {@link #loadUntilNanos} is this far ahead of the clock. Rounds that only tick
+     * idle groups stay well below this.
+     */
     private static final long OVERLOAD_NANOS = 50_000_000;
 
     private final String name;
@@ -40,37 +51,46 @@ public final class Rounds extends AgentPool implements Agent {
 
     private volatile Runnable wakeUp = () -> {};
 
-    /** Until then nobody helps. Long rounds would keep helpers from their own work, and many short ones cost a flush each. */
+    /**
+     * The time until which other threads do not run rounds themselves. Long rounds would keep those threads from their
+     * own work, and many short rounds would cost a flush each.
+     */
     private volatile long busyUntilNanos;
 
     /**
-     * Whether no round may start before {@link #resumeNanos}. This agent's rest ends then, so nobody needs to wake it. Both
-     * are guarded by the lock.
+     * Whether rounds are paused until {@link #resumeNanos}. This agent's sleep ends at that time, so it needs no
+     * wake-up. Both fields are guarded by the lock.
      */
     private boolean pausing;
 
     private long resumeNanos;
 
     /**
-     * Each large round moves this time on by a multiple of its duration, so it runs ahead of the clock during an overload.
-     * Used only by the thread that runs a round, like the next field.
+     * Measures the load: each large round advances this time by a multiple of its duration, so it runs ahead of the
+     * clock during an overload. This field and the next are used only by the thread that runs a round.
      */
     private long loadUntilNanos;
 
     private boolean overloaded;
 
-    /** The thread that is giving the agents their turns, or null. A thread only checks whether the value is itself. */
+    /**
+     * The thread that is running the agents of the current round, or null. Not volatile, because a thread only compares
+     * the value with itself.
+     */
     private @Nullable Thread givesTurns;
 
-    /** Lets the caller run a round, now or at the end of its {@link Burst}. Only wakes if that was never offered. */
+    /**
+     * Runs a round on the calling thread, immediately or at the end of its {@link Burst}. If that is not enabled, it
+     * only wakes this agent's own thread.
+     */
     private volatile Runnable help = () -> wakeUp.run();
 
     /**
-     * Creates rounds without agents.
+     * Creates an instance without agents.
      *
-     * @param acceptsHelp whether other threads may run a round; if so, neither agents nor action may block. If not, a
-     *     large round is followed by a short pause.
-     * @param onError called if {@code endOfRound} throws; the rounds go on
+     * @param acceptsHelp whether other threads may run a round. If so, neither the agents nor {@code endOfRound} may
+     *     block. If not, a large round is followed by a short pause.
+     * @param onError called if {@code endOfRound} throws; later rounds still run
      */
     public Rounds(String name, Clock clock, boolean acceptsHelp, Runnable endOfRound, Consumer<Throwable> onError) {
         super(clock);
@@ -82,7 +102,10 @@ public final class Rounds extends AgentPool implements Agent {
         this.loadUntilNanos = busyUntilNanos;
     }
 
-    /** Like {@link #add}, and lets those who {@linkplain Agent#onHelp help} the agent run a round. */
+    /**
+     * Adds an agent like {@link #add}, and lets a thread that {@linkplain Agent#onHelp offers to run} the agent run a
+     * whole round.
+     */
     public Handle addWithHelp(Agent agent, long maxSleepNanos, Consumer<Throwable> onAgentError) {
         Handle handle = new Handle(agent, maxSleepNanos, onAgentError);
         agent.onHelp(() -> {
@@ -103,12 +126,12 @@ public final class Rounds extends AgentPool implements Agent {
         help.run();
     }
 
-    /** Tells whether the calling thread is in a round, and has yet to run the action at its end. */
+    /** Checks whether the calling thread is running a round, and has not yet run the end-of-round action. */
     public boolean isBeforeAction() {
         return Thread.currentThread().equals(givesTurns);
     }
 
-    /** Tells an agent during its turn whether large rounds have recently taken much of the time. */
+    /** Checks whether large rounds have recently taken much of the time. Only a running agent may call this. */
     public boolean isOverloaded() {
         return overloaded;
     }

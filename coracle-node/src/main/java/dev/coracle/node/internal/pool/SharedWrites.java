@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  * shared log is synced once, and only then do the writers report their batches as durable.
  */
 public final class SharedWrites {
-    /** How soon a write is tried again if the log had no room. Nothing announces that a full disk has room again. */
+    /**
+     * The delay before a write is retried if the log was full. Polling is needed, because nothing signals that disk
+     * space has become available.
+     */
     private static final long RETRY_NANOS = 20_000_000;
 
     private final LogStore log;
@@ -26,11 +29,14 @@ public final class SharedWrites {
     /** The writers that have appended a batch in this round. Confined to the rounds, like the next field. */
     private final List<Writer> appended = new ArrayList<>();
 
-    /** Why a sync failed. Invariant: no write is reported afterwards, since a later sync proves nothing about it. */
+    /**
+     * The cause of a failed sync, or null. Invariant: no write is reported as durable afterward, because a later
+     * successful sync proves nothing about earlier data.
+     */
     private @Nullable Throwable failure;
 
     /**
-     * Creates the rounds of the writers.
+     * Creates an instance without writers.
      *
      * @param loops runs the event loops of the writers' nodes
      * @param onError called once if a sync fails
@@ -58,7 +64,7 @@ public final class SharedWrites {
             return;
         }
         sync();
-        // No iterator: the heap may be full.
+        // Avoid allocating an iterator, because the heap may be full.
         for (int i = 0; i < appended.size(); i++) {
             Writer each = appended.get(i);
             each.writer.finishBatch(failure);
@@ -87,7 +93,10 @@ public final class SharedWrites {
         }
     }
 
-    /** The first half of a writer's work. */
+    /**
+     * The agent that appends one writer's batch. The sync and the completion of the batch follow at the end of the
+     * round.
+     */
     private final class Writer implements Agent {
         private final StorageWriter writer;
         private final Handle loop;

@@ -10,8 +10,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets two nodes of a host write a snapshot at once. The others wait without a thread. State machines that block or hang must
- * not stop the snapshots of all groups. So a writer loses its permit as soon as it is found blocked, or else after ten seconds.
+ * Limits a host to two concurrent snapshot writes. Other snapshot writers wait without occupying a thread. A state
+ * machine that blocks or hangs must not stop the snapshots of all groups, so a writer loses its permit as soon as it is
+ * found blocked, or after ten seconds.
  */
 public final class SnapshotPermits {
     private static final int PERMITS = 2;
@@ -20,7 +21,7 @@ public final class SnapshotPermits {
     /** How often a waiting writer checks whether those with a permit are blocked. */
     private static final long CHECK_NANOS = 50_000_000;
 
-    /** Oldest first. Guarded by this, like the next field. */
+    /** The writers that hold a permit, oldest first. This field and the next are guarded by this. */
     private final List<Limited> holders = new ArrayList<>(PERMITS);
 
     /** The writers that were refused since a permit was last returned. */
@@ -42,7 +43,10 @@ public final class SnapshotPermits {
         return true;
     }
 
-    /** Wakes all that wait, in order. Waking only the first would fail if its node has stopped. */
+    /**
+     * Releases the writer's permit, and wakes all waiting writers in order. Waking only the first would not be enough
+     * if its node has stopped.
+     */
     private synchronized void release(Limited writer) {
         holders.remove(writer);
         waiting.forEach(each -> each.writer.wake());
@@ -53,7 +57,7 @@ public final class SnapshotPermits {
         private final SnapshotWriter writer;
         private long restNanos = Long.MAX_VALUE;
 
-        // Describe the snapshot that is being written. Guarded by the permits.
+        // These fields describe the snapshot that is being written. Guarded by the SnapshotPermits instance.
         private @Nullable Thread thread;
         private long expiryNanos;
         private long checkedNanos;
@@ -72,7 +76,10 @@ public final class SnapshotPermits {
             blockedAtBytes = -1;
         }
 
-        /** True if the permit has expired, or if two checks in a row find the state machine waiting at the same byte. */
+        /**
+         * Checks whether the permit has expired, or two consecutive checks have found the state machine blocked at the
+         * same output position.
+         */
         boolean losesPermit(long nowNanos) {
             if (nowNanos - expiryNanos >= 0) {
                 return true;
@@ -91,7 +98,8 @@ public final class SnapshotPermits {
             restNanos = Long.MAX_VALUE;
             SnapshotWork next = writer.peek();
             if (!(next instanceof SnapshotWork.Write)) {
-                // A write may arrive at any moment, so the writer must not look at an empty queue itself.
+                // Run the writer only if it has a task. On an empty queue, it could pick up a newly arrived snapshot
+                // write without a permit.
                 return next == null ? 0 : writer.doWork(nowNanos);
             }
             if (!maybeAcquire(this, nowNanos)) {

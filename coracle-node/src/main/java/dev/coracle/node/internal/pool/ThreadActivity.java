@@ -3,7 +3,7 @@ package dev.coracle.node.internal.pool;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 
-/** Tells whether another thread needs a processor at this moment. */
+/** Detects whether another thread is blocked or needs the CPU. */
 final class ThreadActivity {
     /** False once the module {@code java.management} has turned out to be missing or unusable. */
     private static volatile boolean managed = true;
@@ -11,8 +11,8 @@ final class ThreadActivity {
     private ThreadActivity() {}
 
     /**
-     * Whether a thread sleeps, waits for a lock or a monitor, or is in native code such as a read from a socket. A thread that
-     * is merely waiting for a processor does not count, although it uses no processor time either.
+     * Checks whether a thread is sleeping, waiting for a lock or monitor, or running native code such as a socket read.
+     * A runnable thread that is only waiting for the CPU does not count.
      */
     static boolean isWaiting(Thread thread) {
         return thread.getState() != Thread.State.RUNNABLE || isInNativeCode(thread);

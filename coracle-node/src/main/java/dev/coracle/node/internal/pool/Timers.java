@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The agents that need a turn at a certain time, earliest first. Unlike a {@code PriorityQueue}, it removes any element in
- * logarithmic time. Only {@link #reserve} allocates. Not thread-safe.
+ * A priority queue of agents, ordered by the time at which each must run. Unlike a {@code PriorityQueue}, it removes
+ * any element in logarithmic time. Only {@link #reserve} allocates. Not thread-safe.
  */
 final class Timers {
     /** The {@code timerIndex} of an agent that has no timer. */

@@ -23,12 +23,12 @@ public final class BatchingDelay {
     private static final long MAX_OVERLOAD_WAIT_NANOS = 30_000_000;
 
     /**
-     * A batch of this many proposals is not delayed. The fixed cost of a commit is then small beside the cost of its
-     * entries, and with several batches under way the members work at the same time.
+     * A batch of this many proposals is not delayed. The fixed cost of a commit is then small compared with the cost of
+     * its entries, and having several batches in flight lets the members work in parallel.
      */
     private static final int FULL_BATCH = 160;
 
-    /** On an overloaded host, proposals of this size together are not delayed either. */
+    /** On an overloaded host, a batch of this many bytes is not delayed. */
     private static final int FULL_BATCH_BYTES = 64 << 10;
 
     /**
@@ -38,24 +38,31 @@ public final class BatchingDelay {
     private static final int STRAGGLER_DIVISOR = 8;
 
     /**
-     * Once two thirds of the callers are back, the delay ends if nobody arrives for this time. The others may be unable
-     * to come, because a small bundle waits for the reply to those before it.
+     * Once two thirds of the expected callers have proposed again, the delay ends if no proposal arrives for this long.
+     * The remaining callers may be blocked, because the transport holds a small bundle of requests until earlier
+     * bundles have responses.
      */
     private static final long GAP_NANOS = 100_000;
 
     /**
-     * After a commit, its callers get this many times its duration to propose again. Those in other processes need a
-     * round trip, which takes about as long as a commit.
+     * The time that callers get to propose again after a commit, as a multiple of the commit's duration. Remote callers
+     * need a round trip, which takes about as long as a commit.
      */
     private static final int RETURN_TIME_FACTOR = 2;
 
     /** The minimum time that callers are given to propose again after a commit. It allows for two thread wake-ups. */
     private static final long MIN_RETURN_NANOS = 200_000;
 
-    /** Delays may lose the duration of this many commits before they are suspended. Merging groups costs that much. */
+    /**
+     * Delaying is suspended once its net cost exceeds the duration of this many commits. Merging alternating groups of
+     * callers into one batch costs that much.
+     */
     private static final int CREDIT_COMMITS = 2;
 
-    /** Savings beyond the duration of this many commits are not kept, so that a change of the load is noticed soon. */
+    /**
+     * Caps the accumulated savings at the duration of this many commits, so that a change in the load is noticed
+     * quickly.
+     */
     private static final int MAX_SAVED_COMMITS = 8;
 
     /** The upper limit of {@link #pauseFactor}. */
@@ -93,20 +100,23 @@ public final class BatchingDelay {
     private long waitStartNanos;
     private long waitEndNanos;
 
-    /** What the current delay has saved its proposals in all, less what it has cost them, until {@code countedNanos}. */
+    /**
+     * The total latency that the current delay has saved its proposals, minus the latency that it has added, up to
+     * {@code countedNanos}.
+     */
     private long gainNanos;
 
     private long countedNanos;
 
-    /** The sum of the gains per proposal of all delays since the last pause. */
+    /** The sum of the net latency savings per proposal of all delays since delaying was last suspended. */
     private long balanceNanos;
 
-    /** The total length of the delays since the last pause. */
+    /** The total duration of all delays since delaying was last suspended. */
     private long spentNanos;
 
     /**
-     * A pause, in which nothing is delayed, lasts this many times as long as the delays before it. Each pause quadruples
-     * the factor. It is halved by each delay that leaves the balance positive, or fills a batch.
+     * The length of the next suspension of delaying, as a multiple of the time spent in the preceding delays. Each
+     * suspension quadruples the factor. Each delay that leaves the balance positive, or fills a batch, halves it.
      */
     private int pauseFactor = 1;
 
@@ -115,7 +125,10 @@ public final class BatchingDelay {
 
     private boolean overloaded;
 
-    /** Whether the current delay has met an overload. It then says nothing about whether ordinary delays pay. */
+    /**
+     * Whether the host was overloaded during the current delay. Such a delay does not show whether ordinary delays are
+     * worthwhile.
+     */
     private boolean metOverload;
 
     /** Says whether the thread that this node shares with other groups is overloaded. */
@@ -175,7 +188,7 @@ public final class BatchingDelay {
         return false;
     }
 
-    /** The time at which the delay ends unless something changes. */
+    /** Returns the time at which the delay ends unless something changes. */
     private long waitEnd(int ready, int uncommitted, long nowNanos) {
         if (ready > arrived || ready >= FULL_BATCH) {
             return nowNanos;
@@ -199,7 +212,7 @@ public final class BatchingDelay {
         return endNanos - latestNanos < 0 ? endNanos : latestNanos;
     }
 
-    /** Accounts for a delay that has ended, and suspends delaying if it does not pay. */
+    /** Records the cost and savings of a finished delay, and suspends delaying if it costs more than it saves. */
     private void account(int batchSize, long nowNanos) {
         if (batchSize < FULL_BATCH) {
             balanceNanos = Math.min(balanceNanos + gainNanos / batchSize, MAX_SAVED_COMMITS * commitNanos);

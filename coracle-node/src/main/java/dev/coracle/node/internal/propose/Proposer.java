@@ -158,7 +158,7 @@ public final class Proposer {
                         Failures.of(Failure.Kind.CHANGE_PENDING, "the configuration is joint and must be left first"));
             case REFUSED_NOT_JOINT -> refuse(request, "the configuration is not joint");
             case DROPPED_MALFORMED -> refuse(request, "the change cannot be read");
-            case DROPPED_NO_LEADER -> openRequests.waiting().addLast(request); // Leader was just lost.
+            case DROPPED_NO_LEADER -> openRequests.waiting().addLast(request); // Leadership was just lost.
             case DROPPED_NOT_LEADER, DROPPED_NOT_MEMBER ->
                 openRequests.failNotLeader(request, core.status().softState().leader());
             case DROPPED_TRANSFERRING ->

@@ -15,7 +15,7 @@ import java.util.List;
  * count as well. Used only by the node's event loop.
  */
 public final class UncommittedEntries {
-    /** The bytes of a batch that ends at {@code lastIndex}. */
+    /** The bytes charged to the budget for the batch of entries that ends at {@code lastIndex}. */
     private record Charge(long lastIndex, long bytes) {}
 
     private static final int PAGE_BYTES = 1 << 20;
@@ -24,13 +24,13 @@ public final class UncommittedEntries {
     private final StoredLog log;
     private final OutstandingWrites writes;
 
-    /** Invariant: the indexes ascend. */
+    /** The charged batches, in ascending index order. */
     private final ArrayDeque<Charge> charges = new ArrayDeque<>();
 
     /** The bytes that were taken for the next batch. */
     private long batchBytes;
 
-    /** Whether the log may hold uncommitted entries that have no charge. */
+    /** Whether the log may hold uncommitted entries that have not been charged to the budget. */
     private boolean inherits = true;
 
     public UncommittedEntries(ByteBudget.Share share, StoredLog log, OutstandingWrites writes) {
@@ -39,14 +39,17 @@ public final class UncommittedEntries {
         this.writes = writes;
     }
 
-    /** Takes room for a command of the next batch, and returns whether there was any. */
+    /** Tries to reserve budget for a command of the next batch, and returns whether it succeeded. */
     boolean tryTake(long bytes) {
         boolean taken = share.tryTake(bytes);
         batchBytes += taken ? bytes : 0;
         return taken;
     }
 
-    /** Keeps the room of a batch of {@code count} entries if the Raft core has appended it, and otherwise returns it. */
+    /**
+     * Keeps the budget reserved for a batch of {@code count} entries if the Raft core has appended the batch, and
+     * releases it otherwise.
+     */
     void onProposed(Proposal proposal, int count) {
         if (share.isLimited() && proposal.outcome() == ProposalOutcome.APPENDED) {
             while (!charges.isEmpty() && charges.getLast().lastIndex() >= proposal.firstIndex()) {
@@ -65,7 +68,10 @@ public final class UncommittedEntries {
         inherits = true;
     }
 
-    /** Returns the room of committed and replaced entries. The Raft core must have handed over its entries if it could. */
+    /**
+     * Releases the budget of committed and replaced entries. Call this only after the Raft core's available output has
+     * been handled.
+     */
     public void release(long commit) {
         if (inherits && share.isLimited()) {
             inherits = false;
@@ -78,7 +84,10 @@ public final class UncommittedEntries {
         }
     }
 
-    /** Replaces the charges by those of the stored entries behind the commit index. Reading these needs no disk. */
+    /**
+     * Recomputes the charges from the stored entries after the commit index. Reading those entries needs no disk
+     * access.
+     */
     private void chargeStored(long commit) {
         while (!charges.isEmpty()) {
             share.release(charges.removeFirst().bytes());
@@ -86,7 +95,7 @@ public final class UncommittedEntries {
         for (long next = commit + 1; next <= log.lastIndex(); ) {
             List<Entry> page = log.readStored(next, PAGE_BYTES);
             if (page.isEmpty()) {
-                // A write under way has replaced the rest.
+                // A write in progress has replaced the remaining entries.
                 return;
             }
             long bytes = page.stream().mapToLong(Entry::encodedSize).sum();

@@ -5,15 +5,18 @@ import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Message;
 
 /**
- * Lets a busy leader confirm reads with a bare majority: the voters that were the first to answer its last heartbeat to all. To the
- * core, the other heartbeats seem lost. If one of those voters fails, the next periodic heartbeat confirms the reads, and chooses
- * anew. Used only by the node's event loop.
+ * Lets a busy leader confirm reads with heartbeats to only a minimal majority: the voters that responded first to its
+ * last broadcast heartbeat. To the Raft core, the omitted heartbeats look lost. If one of those voters fails, the next
+ * periodic heartbeat confirms the reads and selects a new majority. Used only by the node's event loop.
  */
 public final class ReadQuorum {
     private final long id;
     private final NodeState nodeState;
 
-    /** Distinct voters of {@link #configuration}. The first {@link #answered} are valid; all form a majority with this node. */
+    /**
+     * The voters of {@link #configuration} that responded first. Only the first {@link #answered} elements are valid.
+     * The full array forms a majority together with this node.
+     */
     private long[] quickest = {};
 
     private int answered;
@@ -25,12 +28,15 @@ public final class ReadQuorum {
         this.nodeState = nodeState;
     }
 
-    /** Says whether the next heartbeats may be left out. It must be false if they may be periodic ones. */
+    /**
+     * Sets whether the next heartbeats go only to a minimal majority. The value must be false if they may be periodic
+     * heartbeats.
+     */
     public void askOnlyQuorum(boolean value) {
         onlyQuorum = value;
     }
 
-    /** Tells whether one of the core's messages is to be sent. */
+    /** Checks whether a message from the Raft core should be sent, or is a heartbeat that can be omitted. */
     public boolean maybeSend(Message message) {
         if (!(message instanceof Message.Heartbeat)) {
             return true;

@@ -15,12 +15,15 @@ final class DeadlineWheel {
 
     private final long sliceNanos;
 
-    /** Empty until the first request. A bucket is created when it is first used. */
+    /** The buckets, each created on first use. The array is empty until the first request is added. */
     private @Nullable Anchor[] buckets = {};
 
     private int size;
 
-    /** While there are requests, none has an earlier deadline. It spares a look at the buckets if the wheel is often empty. */
+    /**
+     * A lower bound on the deadlines of all requests in the wheel. It avoids scanning the buckets when the wheel is
+     * often empty.
+     */
     private long earliestNanos;
 
     private long lastSlice;

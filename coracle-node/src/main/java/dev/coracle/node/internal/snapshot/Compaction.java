@@ -28,7 +28,7 @@ public final class Compaction {
     private final LogStore store;
     private final Ticks ticks;
 
-    /** Gives the first entry that the state machine wants kept. */
+    /** Supplies the index of the oldest entry that the state machine still needs. */
     private final LongSupplier firstNeeded;
 
     private final AtomicLong releasableIndex;
@@ -44,13 +44,16 @@ public final class Compaction {
      */
     private boolean retainsForFollowers;
 
-    /** The allowance at the last compaction. Once it has halved, the log is compacted again without a new snapshot. */
+    /**
+     * The number of log bytes that could be retained at the last compaction. Once that limit has halved, the log is
+     * compacted again without a new snapshot.
+     */
     private long allowedBytes;
 
     private long checkedAtTick;
     private long checkedLastIndex;
 
-    // When the log was last seen to grow.
+    // The tick at which the log was last seen to grow, and its last index at that time.
     private long grewAtTick;
     private long seenLastIndex;
 
@@ -111,8 +114,9 @@ public final class Compaction {
     }
 
     /**
-     * Leaves the host's cache to the entries that are about to be needed. A log that has not grown for an election
-     * timeout keeps none, since a follower or state machine that still lacks them is in no hurry. Called at each tick.
+     * Frees the host's entry cache for entries that will be needed soon. A log that has not grown for an election
+     * timeout caches no entries, since a follower or state machine that still lacks them is slow anyway. Called at each
+     * tick.
      */
     public void shrinkCache(long applied) {
         if (log.lastIndex() != seenLastIndex) {

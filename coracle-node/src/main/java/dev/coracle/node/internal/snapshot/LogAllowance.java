@@ -4,15 +4,18 @@ import dev.coracle.node.internal.base.NodeSettings;
 import java.util.function.LongSupplier;
 
 /**
- * Decides how many bytes of entries a node keeps on each side of its snapshot. This is {@code snapshotBytes}, but its default
- * shrinks with the free space of a host's disk, so that the logs of many groups cannot fill it. Used only by the node's
- * event loop.
+ * Decides how many bytes of log entries a node keeps before and after its latest snapshot. The limit is
+ * {@code snapshotBytes}, but its default shrinks with the free space on a host's disk, so that the logs of many groups
+ * cannot fill the disk. Used only by the node's event loop.
  */
 public final class LogAllowance {
-    /** With 256 groups and two sides, all logs together take at most as much space as is still free. */
+    /**
+     * Each limit is the free space divided by this number. With 256 groups and two limits each (before and after the
+     * snapshot), all logs together use at most the free space.
+     */
     private static final int SPARE_DIVISOR = 512;
 
-    /** Fewer entries than this are worth neither a snapshot nor the file that holds them. */
+    /** The minimum size of log entries that justifies taking a snapshot, or keeping the file that holds them. */
     private static final long MIN_BYTES = 64 << 10;
 
     private final long maxBytes;
@@ -29,7 +32,7 @@ public final class LogAllowance {
         this.bytes = maxBytes;
     }
 
-    /** Looks at the free space again. */
+    /** Recomputes the limit from the current free disk space. */
     public void tick() {
         if (followsDisk) {
             long share = spareBytes.getAsLong() / SPARE_DIVISOR;

@@ -45,7 +45,7 @@ public final class SnapshotCoordinator {
     private final SnapshotCleanup cleanup;
     private final Compaction compaction;
 
-    /** The number of tasks whose results the snapshot writer owes. */
+    /** The number of tasks submitted to the snapshot writer whose results have not been collected. */
     private int outstanding;
 
     public SnapshotCoordinator(
@@ -184,8 +184,8 @@ public final class SnapshotCoordinator {
      * free some.
      */
     public void replaceIfStoreNeedsRoom() {
-        // A new member may have stored a leader's snapshot that it has not installed. It has no state to replace that
-        // with.
+        // Skip a new member that has stored a leader's snapshot but not installed it. Such a member has no state from
+        // which to take a replacement.
         if (snapshotStore.takeDemandForRoom(group) && applier.lastIndex() > 0) {
             schedule.forceReplacement();
         }

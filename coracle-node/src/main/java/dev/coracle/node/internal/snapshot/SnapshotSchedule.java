@@ -18,10 +18,16 @@ public final class SnapshotSchedule {
      */
     static final long SMALL_BYTES = 4 << 20;
 
-    /** The logs of a host's groups share one disk and are replayed together, so by default they are kept shorter. */
+    /**
+     * The default number of entries between snapshots on a host. It is lower than for a single node, because the logs
+     * of a host's groups share one disk and are replayed together.
+     */
     private static final long HOSTED_ENTRIES = 5_000;
 
-    /** A host's lower limits count only after this time. A busy group would otherwise write dozens of snapshots a second. */
+    /**
+     * The time after a snapshot before a host's lower snapshot thresholds apply. Without this delay, a busy group would
+     * write dozens of snapshots per second.
+     */
     private static final long HOSTED_PAUSE_NANOS = 1_000_000_000;
 
     private final long everyEntries;
@@ -70,7 +76,7 @@ public final class SnapshotSchedule {
      */
     private long writtenBytes;
 
-    /** Whether the newest snapshot has yet to be restored, which will tell its size. */
+    /** Whether the size of the newest snapshot is unknown because the snapshot has not been restored yet. */
     private boolean awaitsSize;
 
     /** The newest snapshot whose metadata is in the log, or is queued to be written to it. */

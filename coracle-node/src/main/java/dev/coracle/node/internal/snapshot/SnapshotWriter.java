@@ -39,7 +39,7 @@ public final class SnapshotWriter extends ApplicationAgent {
     private final SpscAtomicArrayQueue<SnapshotWork.Result> finished;
     private final Runnable wakeLoop;
 
-    /** See {@link #bytesWhileInApplication}. Changed for each write, so it uses opaque access, which costs nothing. */
+    /** The value for {@link #bytesWhileInApplication}. It changes on every write, so it uses cheap opaque access. */
     private final AtomicLong applicationBytes = new AtomicLong(-1);
 
     public SnapshotWriter(
@@ -60,7 +60,10 @@ public final class SnapshotWriter extends ApplicationAgent {
         this.wakeLoop = wakeLoop;
     }
 
-    /** Returns the work of the next turn, or null. Only the thread that runs this worker may call this. */
+    /**
+     * Returns the next task without removing it, or null if there is none. Only the thread that runs this worker may
+     * call this.
+     */
     public @Nullable SnapshotWork peek() {
         return work.peek();
     }

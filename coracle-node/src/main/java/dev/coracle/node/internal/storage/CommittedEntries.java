@@ -20,7 +20,7 @@ public final class CommittedEntries {
     private final OutstandingWrites writes;
     private final ArrayDeque<Message.StorageApply> waiting = new ArrayDeque<>();
 
-    /** Whether every entry waits as a configuration change does. */
+    /** Whether all entries, not only configuration changes, wait until their commit index is on disk. */
     private final boolean allWait;
 
     public CommittedEntries(OutstandingWrites writes, boolean allWait) {
@@ -56,7 +56,7 @@ public final class CommittedEntries {
         Check.that(waiting.isEmpty(), "a snapshot overtakes committed entries");
     }
 
-    /** Returns the index of the last of the entries that waits for a durable commit, or 0 if there is none. */
+    /** Returns the index of the last entry in the batch that needs a durable commit index, or 0 if there is none. */
     private long neededCommit(Message.StorageApply committed) {
         List<Entry> entries = committed.entries();
         for (int i = entries.size() - 1; i >= 0; i--) {

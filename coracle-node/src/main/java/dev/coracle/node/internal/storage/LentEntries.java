@@ -14,14 +14,15 @@ import java.util.Map;
 import java.util.function.LongConsumer;
 
 /**
- * Counts entries that the {@link StoredLog} hands out against the host's budgets: those for the state machine until they
- * are applied, and those read from disk for a follower until it acknowledges them. Used only by the node's event loop.
+ * Charges the entries that the {@link StoredLog} returns to the host's memory budgets. Entries for the state machine
+ * count until they are applied, and entries read from disk for a follower count until it acknowledges them. Used only
+ * by the node's event loop.
  *
- * <p>Without room, the log tells the Raft core that the entries are being fetched. Invariant: each such refusal stays in
- * {@link #refused} until {@link #retry} makes the core ask again.
+ * <p>If a budget is exhausted, the log tells the Raft core that the entries are being fetched. Invariant: each such
+ * request stays in {@link #refused} until {@link #retry} makes the core request the entries again.
  */
 public final class LentEntries {
-    /** The least that is read from disk at once, so that a tight budget does not cause a read for each entry. */
+    /** The minimum size of a disk read, so that a tight budget does not cause one read per entry. */
     private static final int MIN_READ_BYTES = 32 << 10;
 
     private record Page(long to, long lastIndex, long bytes, long tick) {}
@@ -30,11 +31,11 @@ public final class LentEntries {
     private final long largestEntryBytes;
     private final int electionTicks;
 
-    // Oldest first.
+    // The entries charged for the state machine and for followers, each oldest first.
     private final ArrayDeque<Page> applying = new ArrayDeque<>();
     private final ArrayDeque<Page> sent = new ArrayDeque<>();
 
-    /** The requests of the Raft core that found no room, by receiver. */
+    /** The Raft core's requests for entries that were refused because the budget was exhausted, by receiver. */
     private final Map<Long, EntryFetch> refused = new LinkedHashMap<>();
 
     /** Whether this node has released anything since the last retry. */
@@ -52,12 +53,18 @@ public final class LentEntries {
         return to == RawNode.APPLY_THREAD ? shares.applying : shares.catchUp;
     }
 
-    /** Returns how much to take from the cache at once. Half of the room is left for the entries' overhead. */
+    /**
+     * Returns the maximum number of bytes to take from the cache in one request. Half of the available budget is left
+     * for the entries' overhead.
+     */
     long cachedBytes(EntryFetch fetch, long maxSize) {
         return fetch.to() == RawNode.APPLY_THREAD ? Math.min(maxSize, shares.applying.room() / 2) : maxSize;
     }
 
-    /** Takes room for cached entries, and returns whether there was any. A follower needs none: they are in memory. */
+    /**
+     * Tries to reserve budget for cached entries, and returns whether it succeeded. Entries for a follower need no
+     * budget, because they are already in memory.
+     */
     boolean tryLend(EntryFetch fetch, List<Entry> entries) {
         if (fetch.to() != RawNode.APPLY_THREAD || !shares.areLimited()) {
             return true;
@@ -70,22 +77,28 @@ public final class LentEntries {
         return taken;
     }
 
-    /** Returns how much to read from disk at once. */
+    /** Returns the maximum number of bytes for one disk read. */
     long readBytes(EntryFetch fetch, long maxSize) {
         return Math.min(maxSize, Math.max(MIN_READ_BYTES, shareFor(fetch.to()).room() / 2));
     }
 
-    /** Takes room for a read from disk, and returns whether there was any. {@link #onRead} must follow if so. */
+    /**
+     * Tries to reserve budget for a disk read, and returns whether it succeeded. If so, the caller must call
+     * {@link #onRead} afterward.
+     */
     boolean tryRead(EntryFetch fetch, long readBytes) {
         return takeOrWait(fetch, mostOf(readBytes));
     }
 
-    /** A read returns at least one entry, whose size is not known before. */
+    /**
+     * Returns the maximum size of a read's result. A read returns at least one entry, even if that entry exceeds
+     * {@code readBytes}.
+     */
     private long mostOf(long readBytes) {
         return Math.max(readBytes, largestEntryBytes);
     }
 
-    /** Replaces the room that {@link #tryRead} took by the size of what was read. */
+    /** Adjusts the budget that {@link #tryRead} reserved to the actual size of the entries read. */
     void onRead(EntryFetch fetch, long readBytes, List<Entry> entries) {
         if (!shares.areLimited()) {
             return;
@@ -118,7 +131,10 @@ public final class LentEntries {
         released = true;
     }
 
-    /** Releases the entries that a follower has stored. After a rejection the Raft core asks for all of them again. */
+    /**
+     * Releases the budget of entries that a follower has acknowledged. A rejection releases all of the follower's
+     * entries, because the Raft core requests them again.
+     */
     public void received(Message message) {
         if (!sent.isEmpty() && message instanceof Message.AppendReply reply) {
             for (int i = sent.size(); i > 0; i--) {
@@ -132,7 +148,10 @@ public final class LentEntries {
         }
     }
 
-    /** Releases the entries that a follower has not acknowledged for an election timeout, and names that follower. */
+    /**
+     * Releases the budget of entries that a follower has not acknowledged for an election timeout, and passes that
+     * follower's ID to {@code silent}.
+     */
     public void tick(LongConsumer silent) {
         tick++;
         while (!sent.isEmpty() && tick - sent.getFirst().tick() > electionTicks) {
@@ -142,12 +161,16 @@ public final class LentEntries {
         }
     }
 
-    /** Releases the applied entries, and makes the Raft core repeat the refused requests if there may be room now. */
+    /**
+     * Releases the budget of applied entries, and makes the Raft core retry the refused requests if budget may now be
+     * available.
+     */
     public void retry(long applied, RawNode core) {
         while (!applying.isEmpty() && applying.getFirst().lastIndex() <= applied) {
             release(applying.removeFirst());
         }
-        // A retry in every turn would keep the loop busy, since it makes the core produce output.
+        // Retry only if budget was released. A retry makes the Raft core produce output, so retrying in every iteration
+        // would keep the event loop spinning.
         boolean mayHaveRoom = shares.takeWoken() || released;
         released = false;
         if (mayHaveRoom && !refused.isEmpty()) {

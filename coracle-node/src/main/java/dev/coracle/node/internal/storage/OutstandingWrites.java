@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * metadata, because a snapshot must never be ahead of the stored commit index.
  */
 public final class OutstandingWrites {
-    /** A write that waits for the log's background work may take this many times as long before the disk counts as hung. */
+    /**
+     * Multiplies the timeout after which the disk counts as hung, while a write waits for the log's background work to
+     * free space.
+     */
     private static final int ROOM_PATIENCE = 5;
 
     private static final int QUIET_TICKS = 3;
@@ -74,7 +77,7 @@ public final class OutstandingWrites {
     /** The tick at which a write last finished, or at which a write was submitted to an idle storage writer. */
     private long lastProgressTick;
 
-    /** The log's last known progress towards room, and the tick at which that was new. */
+    /** The log's last known progress in freeing space, and the tick at which that value last changed. */
     private long roomProgress;
 
     private long roomProgressTick;
@@ -128,7 +131,10 @@ public final class OutstandingWrites {
         return count > 0 && ticks.now() - lastProgressTick > (makesRoom ? ROOM_PATIENCE * hangTicks : hangTicks);
     }
 
-    /** Takes the current value of {@code LogStore.progressTowardsRoom}. Called at each tick. */
+    /**
+     * Records the log's progress in freeing space, as given by {@code LogStore.progressTowardsRoom}. Called at each
+     * tick.
+     */
     public void onRoomProgress(long progress) {
         if (progress != roomProgress) {
             roomProgress = progress;
@@ -165,9 +171,10 @@ public final class OutstandingWrites {
     }
 
     /**
-     * Submits the postponed commit index to the storage writer, if there is one and there is room.
+     * Submits the postponed commit index to the storage writer, if there is one and the write queue is not full.
      *
-     * @param onlyIfQuiet whether to leave it to the next append while those come often
+     * @param onlyIfQuiet whether to skip the write while appends are frequent, since the next append will carry the
+     *     commit index
      */
     public void addPostponed(boolean onlyIfQuiet) {
         HardState next = postponed;

@@ -59,7 +59,7 @@ public final class StorageWriter extends NodeAgent {
     /** Whether anything was written since the last sync. */
     private boolean dirty;
 
-    // What the current batch needs before it is finished.
+    // The kinds of sync that the current batch needs before it is reported as written.
     private boolean mustSync;
     private boolean mustSyncCommit;
 

@@ -84,7 +84,7 @@ public final class StoredLog implements Storage {
 
     private long tailBytes;
 
-    /** What the cache holds of its share. Equal to {@link #tailBytes} between two calls. */
+    /** The bytes charged to this node's share of the cache budget. Equal to {@link #tailBytes} between calls. */
     private long chargedBytes;
 
     /** The size of the entries appended since the last call of {@link #evictUsed}. */
@@ -99,10 +99,15 @@ public final class StoredLog implements Storage {
     private final Map<Long, FetchWork> fetched = new LinkedHashMap<>();
     private final ArrayDeque<FetchWork> waiting = new ArrayDeque<>();
 
-    /** The reads that have failed temporarily since the last tick. They stay in {@link #fetching} until the next. */
+    /**
+     * The reads that have failed temporarily since the last tick. They stay in {@link #fetching} until the next tick.
+     */
     private final List<FetchWork> postponed = new ArrayList<>();
 
-    /** Why reads fail temporarily; null once a tick has found none under way, or one has succeeded. */
+    /**
+     * The reason for temporary read failures, or null. Cleared when a read succeeds, or when a tick finds no read in
+     * progress.
+     */
     private @Nullable String readFailure;
 
     StoredLog(
@@ -222,7 +227,7 @@ public final class StoredLog implements Storage {
         return tailBytes > 0;
     }
 
-    /** Evicts the entries up to {@code index}, and more if other groups have come to need the room. */
+    /** Evicts the cached entries up to {@code index}, and further entries if other groups now need the memory. */
     public void shrinkCache(long index) {
         evictOldest(0, index);
         fitShare();
@@ -238,7 +243,7 @@ public final class StoredLog implements Storage {
         chargedBytes = tailBytes;
     }
 
-    /** Lets go of all entries in memory, because the node has stopped. */
+    /** Discards all cached entries, because the node has stopped. */
     public void clear() {
         if (hasCachedEntries()) {
             tail = new MemoryStorage();

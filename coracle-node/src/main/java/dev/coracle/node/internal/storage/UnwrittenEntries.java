@@ -8,14 +8,14 @@ import java.util.ArrayDeque;
  * that long, even if their requests have timed out. Used only by the node's event loop.
  */
 public final class UnwrittenEntries {
-    /** Bytes that are released once this many writes have finished. */
+    /** The bytes to release once the total number of finished writes reaches {@code writes}. */
     private record Charge(long writes, long proposed, long received) {}
 
     private final Shares shares;
     private final OutstandingWrites writes;
     private final ArrayDeque<Charge> charges = new ArrayDeque<>();
 
-    // What the Raft core was given since the last charge.
+    // The bytes of proposed and received entries that were passed to the Raft core and are not yet assigned to a write.
     private long proposed;
     private long received;
 
@@ -24,7 +24,10 @@ public final class UnwrittenEntries {
         this.writes = writes;
     }
 
-    /** Takes room for a proposal, and returns whether there was any. If not, the loop runs again when there is. */
+    /**
+     * Tries to reserve budget for a proposal, and returns whether it succeeded. If not, the event loop is woken when
+     * budget becomes available.
+     */
     public boolean tryPropose(long bytes) {
         boolean taken = shares.proposed.takeOrWait(bytes);
         proposed += taken ? bytes : 0;
@@ -32,13 +35,14 @@ public final class UnwrittenEntries {
     }
 
     /**
-     * Assigns the new entries to the writes that are outstanding. Called after the Raft core's output was handled.
+     * Assigns the new entries to the outstanding writes. Called after the Raft core's output has been handled.
      *
-     * @param receivedBytes bytes of the share for incoming messages, which this class releases from now on
+     * @param receivedBytes the bytes reserved in the budget for incoming messages, which this class must release from
+     *     now on
      */
     public void endTurn(long receivedBytes) {
         received += receivedBytes;
-        // Without room for writes, the core may still have entries that no write carries.
+        // While the write queue is full, the Raft core may still hold entries that belong to no write yet.
         if (proposed + received > 0 && shares.areLimited() && writes.hasRoom()) {
             charges.addLast(new Charge(writes.finished() + writes.count(), proposed, received));
             proposed = 0;
