@@ -334,7 +334,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
         }
 
         @Override
-        @SuppressWarnings("unchecked") // The member has made the effects for this machine's commands.
+        @SuppressWarnings("unchecked") // The member created the Effects for this command type.
         public Numbered<R> apply(Numbered<C> request, EntryInfo entry) {
             EntryInfo inner = entry.withEffects(
                     new WorkloadEffects<>((Effects<Numbered<C>>) entry.effects().orElseThrow()));

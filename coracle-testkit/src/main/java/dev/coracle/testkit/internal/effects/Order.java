@@ -52,7 +52,7 @@ public record Order(Kind kind, int subject, int sequence, int hops, int seed) {
         }
     }
 
-    @SuppressWarnings("EnumOrdinal") // Nothing outlasts a run.
+    @SuppressWarnings("EnumOrdinal") // No encoded command outlives a run.
     private byte[] encode() {
         return ByteBuffer.allocate(5 * Integer.BYTES)
                 .putInt(kind.ordinal())

@@ -86,7 +86,7 @@ public final class DataLossFaults {
         if (random.nextBoolean()) {
             processes.kill(host);
         }
-        // The summary is the snapshot of a host's journal.
+        // A host's journal has summary files instead of snapshots, so damage a summary in that case.
         boolean summary = !cluster.hostedGroups().isEmpty() && group.equals(cluster) && !processes.isUp(host);
         Path directory = summary ? MemberFiles.SUMMARIES : MemberFiles.snapshots(group.directory(host));
         List<String> snapshots = new ArrayList<>(disk.durableNames(directory));

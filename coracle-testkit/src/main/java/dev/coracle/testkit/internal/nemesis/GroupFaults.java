@@ -16,9 +16,12 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The faults that are aimed at one group. For a host's root group, the clients are those of another group. */
+/**
+ * Injects the faults that target one Raft group. Faults that target the hosts' root group use the clients of another
+ * group.
+ */
 public final class GroupFaults {
-    /** The faults that need hosts. */
+    /** The faults that apply only to multi-group hosts, not to standalone members. */
     public static final Set<Fault> OF_HOSTS = EnumSet.range(Fault.CLOSE_REPLICA, Fault.NEW_GROUPS);
 
     private static final int MAX_CROWDS = 3;
@@ -26,7 +29,7 @@ public final class GroupFaults {
     private final RaftGroup<?, ?> group;
     private final Processes processes;
 
-    /** The group that {@link #clients} use. */
+    /** The group to which {@link #clients} send their requests. */
     private final RaftGroup<?, ?> served;
 
     private final ExtraClients clients;
@@ -82,7 +85,10 @@ public final class GroupFaults {
         return checkpoints;
     }
 
-    /** Injects a fault, which has happened {@code before} times in this run. Returns false if it was skipped. */
+    /**
+     * Injects a fault into this group. {@code before} is how often this kind of fault has already occurred in the run.
+     * Returns false if the fault was skipped.
+     */
     boolean inject(Fault fault, int host, int before, SplittableRandom random) {
         int leader = group.leader();
         boolean mayProbe = leader >= 0 && before < LeaderFaults.MAX_PROBES;
@@ -118,7 +124,8 @@ public final class GroupFaults {
             }
             case CLOSE_REPLICA -> closeReplica(host);
             case SILENT_ROOT -> {
-                // A host learns only from the root group where a new replica belongs, so none may be under way.
+                // Inject only into a healthy cluster, where no replica is being added. Hosts learn the placement of a
+                // new replica only from the root group.
                 boolean begins = operator.isHealthy();
                 if (begins) {
                     availability.check(host, random);

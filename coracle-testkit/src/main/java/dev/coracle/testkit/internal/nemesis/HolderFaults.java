@@ -106,7 +106,10 @@ public final class HolderFaults {
         }
     }
 
-    /** Blocks the disk of a follower for longer than a TTL, and often for so long that its process turns to the leader. */
+    /**
+     * Blocks a follower's disk for longer than a lease TTL, and often long enough that the follower's process falls
+     * back to asking the leader.
+     */
     private void stallFollower(SplittableRandom random) {
         int host = random.nextInt(processes.hosts());
         if (host != cluster.leader()) {

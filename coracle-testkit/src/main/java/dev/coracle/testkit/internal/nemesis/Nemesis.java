@@ -30,7 +30,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class Nemesis {
 
-    /** About how long a bundle of commands is under way. */
+    /** The approximate time that a bundle (a batch of client requests) is in flight. */
     private static final long BUNDLE_NANOS = 2_000_000;
 
     private static final int MAX_MOVES = 2;
@@ -83,7 +83,7 @@ public final class Nemesis {
 
     private final List<GroupFaults> groupsOnDisk;
 
-    /** The group at which the current fault is aimed. */
+    /** The group that the current fault targets. */
     private GroupFaults focus;
 
     private BooleanSupplier declareGroups = () -> false;
@@ -145,12 +145,15 @@ public final class Nemesis {
         meanPauseNanos = Timing.ELECTION_NANOS / 2 + random.nextLong(3 * Timing.ELECTION_NANOS);
     }
 
-    /** Aims later faults at this group too. */
+    /** Adds a group that later faults may target. */
     public void add(Target target) {
         groups.add(new GroupFaults(target.group(), target, operator, members, network, dataLoss, timer));
     }
 
-    /** Sets what {@link Fault#NEW_GROUPS} calls before it restarts the hosts. It returns false if no groups are left to declare. */
+    /**
+     * Sets the action that {@link Fault#NEW_GROUPS} runs to declare more groups before it restarts the hosts. The
+     * action returns false if no groups are left to declare.
+     */
     public void setDeclareGroups(BooleanSupplier action) {
         declareGroups = action;
     }
@@ -286,7 +289,8 @@ public final class Nemesis {
             case BRIDGE, ONE_WAY, FLAP, RESET, SLOW_LINK, SLOW_NETWORK, BAD_NETWORK, REPLAY, STALE_NAME ->
                 network.inject(fault, host, faultRandom);
             case RESETS -> {
-                // The usual clients send one request at a time, so only a crowd fills a bundle for a reset to cut.
+                // Send a burst, so that the connection reset can hit a batch of several requests. The regular clients
+                // send only one request at a time.
                 focus.clients().ask(host, 8, faultRandom);
                 timer.after(
                         Duration.ofNanos(faultRandom.nextLong(BUNDLE_NANOS)),

@@ -123,7 +123,10 @@ public final class OtherClusters {
         });
     }
 
-    /** Lets time pass until all extra clusters have ended. A restored member would rightly stop one at its former address. */
+    /**
+     * Runs the simulation until all extra clusters have ended. Otherwise a restored member would correctly stop an
+     * extra cluster that runs at the member's former address.
+     */
     public void awaitEnd() {
         if (running > 0) {
             processes.runUntil(() -> running == 0, CHECK_INTERVAL.multipliedBy(CHECKS + 1));
@@ -180,7 +183,8 @@ public final class OtherClusters {
             this.host = host;
             this.runs = runs;
             running++;
-            // Beside hosts, a cluster of the same kind is one of hosts too.
+            // If the cluster under test consists of multi-group hosts, an extra cluster of the same kind also runs a
+            // host.
             this.isHost = !cluster.hostedGroups().isEmpty() && runs.equals(kind);
         }
 

@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * Injects random faults into the pods of a {@link StatefulSet}, from before their cluster exists. Founding and replacing take
- * only moments, so each change of a volume is followed by a burst of faults.
+ * Injects random faults into the pods of a {@link StatefulSet}, starting before the cluster is formed. Bootstrapping
+ * and replacing a member are very quick, so each change of a volume is followed by a burst of faults to hit them.
  */
 public final class PodFaults {
     private static final Set<Fault> OF_PROCESSES =
@@ -45,7 +45,11 @@ public final class PodFaults {
     private final BitSet injectedNumbers = new BitSet();
     private int faultsDrawn;
 
-    /** @param reckless whether more volumes may be lost than the cluster can survive */
+    /**
+     * Creates a fault injector for the given pods.
+     *
+     * @param reckless whether more volumes may be lost than the cluster can survive
+     */
     public PodFaults(
             StatefulSet pods,
             Processes processes,
@@ -122,7 +126,8 @@ public final class PodFaults {
                 } else {
                     network.partition(own);
                 }
-                // Longer than other partitions, so that it can outlast the wait before a cluster is founded.
+                // Make this partition longer than usual, so that it can outlast the time that pods wait before they
+                // bootstrap a cluster.
                 timer.after(Duration.ofNanos(own.nextLong(80 * Timing.ELECTION_NANOS)), processes::mend);
             }
             default -> {
@@ -143,12 +148,12 @@ public final class PodFaults {
         processes.endFaults();
     }
 
-    /** How often each kind of fault was injected. */
+    /** Returns how often each kind of fault was injected. */
     public Map<Fault, Integer> done() {
         return done;
     }
 
-    /** The positions of the injected faults among those that were drawn. */
+    /** Returns the sequence numbers of the randomly drawn faults that were injected rather than skipped. */
     public BitSet injectedNumbers() {
         return injectedNumbers;
     }

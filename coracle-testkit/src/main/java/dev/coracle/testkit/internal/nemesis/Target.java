@@ -2,5 +2,5 @@ package dev.coracle.testkit.internal.nemesis;
 
 import dev.coracle.testkit.internal.cluster.RaftGroup;
 
-/** A group at which faults can be aimed, with the clients that some faults need. */
+/** A Raft group that faults can target, together with the clients that some faults use to send requests. */
 public record Target(RaftGroup<?, ?> group, ExtraClients clients, AvailabilityCheck.Writer writer) {}

@@ -4,7 +4,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 
-/** A backup, from the moment at which it is begun. */
+/** A backup that the simulated operator is taking or has taken. */
 public final class Backup {
     private final boolean isOfOneMoment;
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -13,7 +13,7 @@ public final class Backup {
         this.isOfOneMoment = isOfOneMoment;
     }
 
-    /** Whether the manual promises that its groups agree about their messages. */
+    /** Returns whether this kind of backup is guaranteed to be consistent for the messages between its groups. */
     public boolean isOfOneMoment() {
         return isOfOneMoment;
     }

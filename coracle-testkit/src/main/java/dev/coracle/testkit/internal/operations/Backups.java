@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Takes backups, and keeps those of the present cluster. Thread-safe. */
+/** Takes backups, and keeps the backups of the current cluster for later restores. Thread-safe. */
 final class Backups {
     private final Site site;
     private final Fleet fleet;
@@ -60,7 +60,7 @@ final class Backups {
         }
     }
 
-    /** The newest in most cases. */
+    /** Returns a random backup, with a bias toward the newest one. */
     Backup choose(SplittableRandom random) {
         return random.nextBoolean() ? kept.get(kept.size() - 1) : Groups.any(kept, random);
     }

@@ -9,48 +9,66 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
-/** An application that runs through the operations, with its clients and its audit. Called by several threads. */
+/**
+ * An application that keeps running while the simulated operator administers the cluster. It includes its own clients
+ * and an audit of its state. Implementations must be thread-safe.
+ */
 public interface Business {
-    /** The names of the groups that all hosts declare. */
+    /** Returns the names of the groups that all hosts declare. */
     List<String> declaredGroups();
 
-    /** The names that the operator may create and delete, if any. */
+    /** Returns the names of the groups that the operator may create and delete at run time. The list may be empty. */
     List<String> tenants();
 
-    /** The name of the type of all groups but the {@link #deletableShards}. Each type must have three replicas. */
+    /**
+     * Returns the name of the group type that all groups use, except the {@link #deletableShards}. Every group type
+     * must have a replication factor of three.
+     */
     String type();
 
-    /** The shards of a declared set that the operator may delete and create again, if any. The set has the name of its type. */
+    /**
+     * Returns the shards of a declared shard set that the operator may delete and recreate, or an empty list. The shard
+     * set has the same name as its group type.
+     */
     default List<String> deletableShards() {
         return List.of();
     }
 
-    /** Sets whether the hosts that start from now on declare that set. */
+    /** Sets whether hosts that start from now on declare the {@link #deletableShards}. */
     default void setDeclared(boolean isDeclared) {}
 
-    /** Gives a host the groups, the type and the publishers of a release. */
+    /** Configures a host with the groups, group type and event publishers of the given application release. */
     void configure(RaftHostBuilder host, Release release);
 
-    /** Called before a replica uses its machine. A damaged one must fail to load its state. */
+    /**
+     * Called before a replica uses its state machine. If {@code isDamaged} is true, the state machine must fail to load
+     * its state.
+     */
     void onReplica(World.Replica replica, StateMachine<?, ?> machine, boolean isDamaged);
 
-    /** Begins one request of a client. It does not wait, and may fail. */
+    /** Starts one random client request without waiting for it. The request may fail. */
     CompletableFuture<?> request(HostClient hosts, List<String> groups, SplittableRandom random);
 
-    /** Makes one group send another a message at which releases throw until they have fixed a bug. */
+    /**
+     * Makes {@code sender} send a poison message to {@code recipient}. Applying the message throws in every release
+     * that has not fixed the given bug.
+     */
     CompletableFuture<?> provoke(HostClient hosts, String sender, String recipient, int bug);
 
-    /** Makes a group send one of the {@link #tenants} a message that the tenant refuses. */
+    /** Makes {@code sender} send a message that {@code tenant}, one of the {@link #tenants}, will refuse. */
     default CompletableFuture<?> sendUnwanted(HostClient hosts, String sender, String tenant) {
         throw new UnsupportedOperationException("an application with tenants must implement sendUnwanted");
     }
 
-    /** Makes the publishers fail for a group's events, or work again. */
+    /** Starts or ends an outage during which publishing a group's events fails. */
     void setOutage(String group, boolean isDown);
 
     Reports reports();
 
-    /** Does an operator's part for the work that a group's machine keeps itself, and tells what is still pending. */
+    /**
+     * Performs any operator actions needed by pending work that a group's state machine manages itself. The future
+     * completes with descriptions of the work that is still pending.
+     */
     default CompletableFuture<List<String>> settle(HostClient hosts, String group, EffectsStatus status) {
         return CompletableFuture.completedFuture(List.of());
     }
@@ -58,9 +76,12 @@ public interface Business {
     /** Reads a group's state for the audit. */
     CompletableFuture<?> read(HostClient hosts, String group);
 
-    /** What is wrong or missing although nothing has said so. Called when all groups have been read, and nothing is pending. */
+    /**
+     * Returns the errors and losses that no operation or status has reported. Called after all groups have been read,
+     * when no work is pending.
+     */
     List<String> audit();
 
-    /** What has been seen to be wrong without an audit, and cannot become right again. */
+    /** Returns the permanent violations that have been detected so far without an audit. */
     List<String> findings();
 }

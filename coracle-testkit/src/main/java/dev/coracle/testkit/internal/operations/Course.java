@@ -12,18 +12,22 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Takes an application through rounds of operations. In each round, several operators work at once while clients make requests.
- * Then the hosts come to rest, and the application is audited. Used by a thread of {@link Site#spawn}.
+ * Runs an application through rounds of administrative operations. In each round, several operators work concurrently
+ * while clients send requests. The round then waits for the hosts to settle, and audits the application. Must be used
+ * on a thread started by {@link Site#spawn}.
  */
 public final class Course implements AutoCloseable {
     private static final int OPERATORS = 3;
     private static final int MAX_OPEN_REQUESTS = 16;
     private static final int MAX_TRIES = 3;
 
-    /** How often an audit is repeated. The groups are not read at one moment, and a request that has timed out may still arrive. */
+    /**
+     * The maximum number of audit attempts. An audit can fail spuriously, because the groups are not read atomically
+     * and a request that has timed out may still be applied.
+     */
     private static final int AUDITS = 5;
 
-    /** An operation, with the seed of its choices. */
+    /** An operation to perform, with the seed for its random choices. */
     public record Step(Operation operation, long seed) {}
 
     private final Site site;
@@ -59,7 +63,7 @@ public final class Course implements AutoCloseable {
         effects = new EffectOperations(fleet, groups, waiting, business);
     }
 
-    /** Founds the cluster, and creates the first tenant. */
+    /** Bootstraps the cluster, creates the first tenant group, and starts the client load. */
     public void begin(SplittableRandom random) {
         fleet.found();
         groupOperations.create(random);
@@ -81,7 +85,10 @@ public final class Course implements AutoCloseable {
         });
     }
 
-    /** Throws a {@link Violation} if the audit fails, or an operation never succeeds. */
+    /**
+     * Performs one round of operations, and then audits the application. Throws a {@link Violation} if the audit fails
+     * or an operation never succeeds.
+     */
     public void round(List<Step> steps) {
         isLoaded = true;
         site.setFaulty(true);
@@ -190,7 +197,7 @@ public final class Course implements AutoCloseable {
         site.note("the audit has passed");
     }
 
-    /** The operations that have taken place. */
+    /** Returns the kinds of operation that have been performed so far. */
     public Set<Operation> performed() {
         return performed;
     }

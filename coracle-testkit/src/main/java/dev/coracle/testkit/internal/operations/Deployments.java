@@ -14,7 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Deploys releases of the application. Each operation tells whether it has taken place. */
+/** The operations that deploy releases of the application. Each operation returns whether it was performed. */
 record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repairs repairs, Business business) {
     private static final int NEWEST_LEVEL = 9;
 
@@ -42,7 +42,10 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
         return true;
     }
 
-    /** Tries a release that changes the effects of logged commands on one host, and takes it back. */
+    /**
+     * Deploys a faulty release on one host, and then rolls it back. The release changes the effects of commands that
+     * are already in the log.
+     */
     boolean deployMistake(int machine, SplittableRandom random) {
         return groups.withEverything(() -> {
             Release old = fleet.release();
@@ -68,16 +71,18 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
             waiting.call("resume-moves", () -> fleet.client().resumeMoves());
             waiting.untilNone("going back on machine " + machine, () -> {
                 warned.addAll(warningGroups());
-                // The previous release is refused where the wrong one has led under the same version.
+                // Repair the replicas that refuse the previous release because the faulty release led their group under
+                // the same version number.
                 stoppedOn(machine).forEach(repairs::mend);
-                // It withholds its effects where the wrong one has written a snapshot.
+                // Replace the replicas that withhold their effects because the faulty release wrote their snapshot.
                 fleet.sightings().stream()
                         .filter(replica -> replica.machine() == machine && replica.withholdsEffects())
                         .forEach(repairs::replace);
                 List<RaftStatus> unready = fleet.unready(machine);
                 if (unready.toString().contains("start the previous one")
                         && stoppedOn(machine).isEmpty()) {
-                    // The differing replica has gone with its move.
+                    // The replica whose effects differed has moved to another host, so a restart is enough to make this
+                    // host ready.
                     fleet.restart(machine);
                 }
                 return unready;
@@ -90,9 +95,12 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
         });
     }
 
-    /** Gives new replicas to a wrong release that has kept its version. None of them may run on with another past. */
+    /**
+     * Creates new replicas on a host that runs a faulty release with an unchanged version number. Checks that no such
+     * replica becomes ready after replaying old commands with different effects.
+     */
     private void tryOnNewReplicas(int machine, Release wrong, SplittableRandom random) {
-        // After an earlier mistake the voters themselves may differ from the log.
+        // Skip the check after an earlier faulty release, because the voters' own effects may then differ from the log.
         Map<String, Long> past = fleet.hadMistake()
                 ? Map.of()
                 : fleet.sightings().stream()
@@ -127,7 +135,12 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
         }
     }
 
-    /** @param past the commit index of each group before the trial */
+    /**
+     * Checks that no ready replica on a machine has produced different effects for entries that were committed before
+     * the trial.
+     *
+     * @param past the commit index of each group before the trial
+     */
     private void requireSamePast(int machine, Map<String, Long> past) {
         for (Map.Entry<String, Long> group : new TreeMap<>(past).entrySet()) {
             Optional<RaftStatus> replica = waiting.call(
@@ -141,7 +154,10 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
         }
     }
 
-    /** A later snapshot may be the leader's, which has replaced what differed. */
+    /**
+     * Checks whether a replica reports different effects at or before {@code index}. A difference that a snapshot
+     * covers is ignored, because the leader's snapshot may have replaced the differing state.
+     */
     private static boolean differsUpTo(RaftStatus replica, long index) {
         Matcher warning = LAST_DIFFERING.matcher(replica.warnings().toString());
         long differing = warning.find() ? Long.parseLong(warning.group(1)) : 0;
@@ -175,7 +191,10 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
                 "can-stop " + id, () -> waiting.get(fleet.client().canStop(id)).restartRefusals());
     }
 
-    /** A message stops its recipient. The hosts skip it, and keep that setting with the release that could apply it. */
+    /**
+     * Sends a poison message that stops its recipient. Then restarts all hosts with a fixed release and with the
+     * setting to skip that entry, although the fixed release could apply it.
+     */
     boolean skipEntry(SplittableRandom random) {
         return groups.withEverything(() -> {
             Release old = fleet.release();
@@ -189,7 +208,8 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
             waiting.attempt(
                     "provoking a bug of " + recipient, () -> business.provoke(fleet.client(), sender, recipient, bug));
             Optional<String> entry = Optional.empty();
-            // The message may wait behind a gap. The fixed release then applies it.
+            // Give up after a few tries: a message gap may be blocking the message. The fixed release will then apply
+            // it.
             for (int tries = 0; tries < 10 && entry.isEmpty(); tries++) {
                 waiting.pause(5);
                 entry = fleet.sightings(recipient).stream()
@@ -204,7 +224,7 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
             fleet.machines().forEach(fleet::awaitReady);
             read(recipient);
             if (random.nextInt(3) == 0) {
-                // By chance alone, a recovery would rarely come before the group's next snapshot.
+                // Force a recovery now, because a random one would rarely happen before the group's next snapshot.
                 repairs.recover(recipient, random);
             }
             return entry.isPresent();

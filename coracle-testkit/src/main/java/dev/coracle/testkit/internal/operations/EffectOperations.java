@@ -13,7 +13,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** What {@code cluster effects} does, for groups that the caller has claimed. Each operation tells whether it has taken place. */
+/**
+ * The operations of the {@code cluster effects} command. The caller must have claimed the affected groups. Each
+ * operation returns whether it was performed.
+ */
 record EffectOperations(Fleet fleet, Groups groups, Waiting waiting, Business business) {
     boolean release(String group) {
         business.reports().beforeRelease(group);
@@ -21,7 +24,7 @@ record EffectOperations(Fleet fleet, Groups groups, Waiting waiting, Business bu
         return true;
     }
 
-    /** Lists them first, since the answer of the acceptance may be lost. */
+    /** Accepts all message gaps. Lists the gaps first, because the response to the accepting call may be lost. */
     boolean acceptGaps() {
         return gapsOf("gaps", HostClient::gaps).isEmpty()
                 || !gapsOf("accept-gaps", HostClient::acceptGaps).isEmpty();
@@ -72,7 +75,10 @@ record EffectOperations(Fleet fleet, Groups groups, Waiting waiting, Business bu
         return events.isPresent();
     }
 
-    /** Releases the groups that say that they are held, and returns what is still to be carried out. */
+    /**
+     * Releases the publishers of groups that report them as held, and returns descriptions of the effects that are
+     * still pending.
+     */
     List<String> pending() {
         List<String> pending = new ArrayList<>();
         for (String group : groups.existing()) {

@@ -21,11 +21,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
-/** The hosts of one cluster: what they are started with, and the operator's client of them. Thread-safe. */
+/**
+ * Manages the hosts of one cluster: their startup configuration, and the client through which the operator administers
+ * them. Thread-safe.
+ */
 final class Fleet implements AutoCloseable {
     private static final int REQUEST_TICKS = 100;
 
-    /** A replica as its host reports it. */
+    /** The status of one replica, as reported by its host. */
     record Sighting(int machine, long host, GroupStatus status) {
         boolean hasStopped() {
             return status.state() == GroupStatus.State.STOPPED;
@@ -87,7 +90,7 @@ final class Fleet implements AutoCloseable {
         return release;
     }
 
-    /** Sets what hosts run from their next {@link #restart} on. */
+    /** Sets the application release that each host runs after its next {@link #restart}. */
     void setRelease(Release next) {
         release = next;
         hadMistake |= next.mistake() != 0;
@@ -110,7 +113,11 @@ final class Fleet implements AutoCloseable {
         machines().forEach(this::awaitReady);
     }
 
-    /** @param replaces the id of a lost host, or 0 */
+    /**
+     * Starts a host that joins the cluster, and waits until it is ready.
+     *
+     * @param replaces the ID of the lost host that the new host replaces, or 0
+     */
     void join(int machine, long replaces) {
         beginJoin(machine, replaces);
         awaitReady(machine);
@@ -156,7 +163,10 @@ final class Fleet implements AutoCloseable {
         return builder;
     }
 
-    /** Runs a release on the first machine alone, without clients or the audit. Returns its groups' status, and gives that cluster up. */
+    /**
+     * Runs a release on the first machine alone, without clients or an audit. Returns the status of its groups, and
+     * then discards that cluster.
+     */
     List<GroupStatus> tryAlone(Release tried) {
         replaceClient(List.of(site.address(1)));
         site.start(0, world -> builder(0, tried, skips).bootstrap().start(world), (replica, started) -> {});
@@ -177,7 +187,7 @@ final class Fleet implements AutoCloseable {
         waiting.untilNone("the start of machine " + machine, () -> unready(machine));
     }
 
-    /** The status of a machine's host, unless that is ready. */
+    /** Returns a list with the status of a machine's host if the host is not ready, or an empty list if it is ready. */
     List<RaftStatus> unready(int machine) {
         RaftStatus status =
                 waiting.get(site.within(machine, host -> host.memberStatus().join()));
@@ -188,7 +198,7 @@ final class Fleet implements AutoCloseable {
         machines().stream().map(site::stop).toList().forEach(waiting::get);
     }
 
-    /** Gives up the stopped cluster and its client. */
+    /** Wipes the data directories of all stopped hosts, and replaces the client. */
     void wipeAll() {
         machines().forEach(site::wipe);
         damaged.clear();
@@ -205,7 +215,7 @@ final class Fleet implements AutoCloseable {
         return waiting.call("asking machine " + machine + " for its id", () -> site.within(machine, RaftHost::id));
     }
 
-    /** The replicas on the hosts that answer. */
+    /** Returns the status of all replicas on the hosts that respond. */
     List<Sighting> sightings() {
         List<Sighting> found = new ArrayList<>();
         for (int machine : machines()) {
@@ -236,12 +246,12 @@ final class Fleet implements AutoCloseable {
         damaged.add(Objects.requireNonNull(replicas.get(new Place(replica.machine, replica.status.name()))));
     }
 
-    /** Spares the damaged replicas of a group that have not started again yet. */
+    /** Cancels the planned damage for those replicas of a group that have not restarted yet. */
     void endDamage(String group) {
         damaged.removeIf(replica -> replica.group().equals(group));
     }
 
-    /** Waits until each group has all its replicas, and none moves. */
+    /** Waits until each group has all its replicas, and no replica is being moved. */
     void awaitPlacement() {
         waiting.untilNone("placement", () -> {
             PlacementStatus status = waiting.get(client.placement());

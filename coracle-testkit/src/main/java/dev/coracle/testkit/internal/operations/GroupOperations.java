@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/** Creates, deletes and moves groups. Each operation tells whether it has taken place. */
+/** The operations that create, delete and move groups. Each operation returns whether it was performed. */
 record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, Business business) {
-    /** Deletes a tenant first if all names are taken. */
+    /** Creates a tenant group. If all tenant names are in use, deletes a tenant first. */
     boolean create(SplittableRandom random) {
         if (business.tenants().isEmpty()) {
             return false;
@@ -55,7 +55,10 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
         return true;
     }
 
-    /** Deletes a tenant that has returned a message, while the sender gets no receipts. The deletion must not return the message again. */
+    /**
+     * Deletes a tenant that has returned a message, while the tenant's delivery acknowledgments to the sender are being
+     * lost. The deletion must not return the message a second time.
+     */
     private void deleteAfterReturn(String tenant, SplittableRandom random) {
         String sender = Groups.any(business.declaredGroups(), random);
         long clusterId = fleet.clusterIdOf(tenant);
@@ -67,7 +70,10 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
         site.setReceiptsLost(clusterId, false);
     }
 
-    /** Deletes the deletable shards as the manual says, and creates them again, while the other groups go on sending to them. */
+    /**
+     * Deletes the deletable shards by the documented procedure and recreates them, while the other groups keep sending
+     * messages to them.
+     */
     boolean replaceShards(SplittableRandom random) {
         List<String> shards = business.deletableShards();
         return !shards.isEmpty()
@@ -150,7 +156,7 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
     }
 
     private PlacementStatus placement() {
-        // New hosts have no groups for a moment.
+        // Retry, because newly started hosts briefly report no groups.
         return waiting.insist(
                 "placement",
                 () -> Optional.of(waiting.get(fleet.client().placement()))

@@ -12,15 +12,20 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** The groups that exist, and the claims by which operators avoid working on the same thing at once. Thread-safe. */
+/**
+ * Tracks the groups that exist, and the claims (exclusive locks) that keep concurrent operators from working on the
+ * same group or resource. Thread-safe.
+ */
 final class Groups {
     /** The name under which a group is restored beside its original. Clients do not use it. */
     static final String COPY = "copy";
 
-    /** The claim to stop, drain or replace hosts. Other claims are the names of groups. */
+    /**
+     * The claim that an operator must hold to stop, drain or replace hosts. The claim for a group is the group's name.
+     */
     static final String HOSTS = "the hosts";
 
-    /** The claim to take a backup. */
+    /** The claim that an operator must hold to take a backup. */
     static final String BACKUP = "the backup";
 
     private final Waiting waiting;
@@ -40,12 +45,12 @@ final class Groups {
         return choices.get(random.nextInt(choices.size()));
     }
 
-    /** All names that a group can have. */
+    /** Returns every name that a group can have in this run. */
     List<String> names() {
         return names;
     }
 
-    /** The newest comes last. */
+    /** Returns the names of the existing groups, oldest first. */
     synchronized List<String> existing() {
         return List.copyOf(existing);
     }
@@ -62,7 +67,7 @@ final class Groups {
         existing.remove(name);
     }
 
-    /** Claims one of the groups in use. */
+    /** Claims a random group that clients use, and runs {@code work} on it. */
     boolean withAny(SplittableRandom random, Predicate<String> work) {
         while (true) {
             String name = any(inUse(), random);
@@ -79,7 +84,10 @@ final class Groups {
         return with(Stream.concat(names.stream(), Stream.of(HOSTS, BACKUP)).toList(), work);
     }
 
-    /** Takes all claims at once, so operators never wait for each other in a ring. */
+    /**
+     * Runs {@code work} while holding the given claims. The claims are acquired atomically, so operators cannot
+     * deadlock.
+     */
     <T> T with(List<String> claims, Supplier<T> work) {
         while (!maybeClaim(claims)) {
             waiting.pause(3);

@@ -5,7 +5,7 @@ import dev.coracle.MemberChanges;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Drains, removes and replaces hosts. Each operation tells whether it has taken place. */
+/** The operations that drain, remove and replace hosts. Each operation returns whether it was performed. */
 record HostOperations(Site site, Fleet fleet, Groups groups, Waiting waiting) {
     boolean pauseMoves(SplittableRandom random) {
         return groups.with(List.of(Groups.HOSTS), () -> {
@@ -32,7 +32,7 @@ record HostOperations(Site site, Fleet fleet, Groups groups, Waiting waiting) {
         });
     }
 
-    /** A new host then joins on its machine. */
+    /** Removes a machine's host from the cluster, and then starts a new host on that machine. */
     boolean remove(int machine) {
         return groups.with(List.of(Groups.HOSTS), () -> {
             long id = fleet.idOf(machine);
@@ -44,7 +44,10 @@ record HostOperations(Site site, Fleet fleet, Groups groups, Waiting waiting) {
         });
     }
 
-    /** A group that is restored or recovered has only one replica at first, so none is meanwhile. */
+    /**
+     * Replaces a host that has lost its data. Claims all groups so that no restore or recovery runs concurrently,
+     * because a restored or recovered group initially has only one replica.
+     */
     boolean replaceLost(int machine, boolean removesFirst) {
         return groups.withEverything(() -> {
             long id = fleet.idOf(machine);

@@ -2,7 +2,7 @@ package dev.coracle.testkit.internal.operations;
 
 import java.util.List;
 
-/** What the manual offers an operator of hosts. */
+/** The documented administrative operations on a cluster of hosts. */
 public enum Operation {
     CREATE("create"),
     DELETE("delete"),
@@ -40,7 +40,7 @@ public enum Operation {
         this.commands = String.join("\n", commands);
     }
 
-    /** The commands of {@code cluster} whose calls it makes. */
+    /** Returns the subcommands of the {@code cluster} command whose API calls this operation makes. */
     public List<String> commands() {
         return commands.lines().toList();
     }

@@ -11,9 +11,14 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
-/** Stops or damages replicas of a group that the caller has claimed, and mends them. Each operation tells whether it has taken place. */
+/**
+ * The operations that stop or damage a group's replicas and then repair them. The caller must have claimed the group.
+ * Each operation returns whether it was performed.
+ */
 record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
-    /** A short outage of some or all replicas lets messages to the group wait. */
+    /**
+     * Briefly stops some or all replicas of a group, so that messages to the group are delayed, and then restarts them.
+     */
     boolean restart(String group, SplittableRandom random) {
         soundReplicas(group, random).stream().limit(1 + random.nextInt(3)).forEach(this::close);
         waiting.pause(random.nextInt(30));
@@ -21,7 +26,7 @@ record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
         return true;
     }
 
-    /** Stops all replicas, until the group is restored. */
+    /** Stops all replicas of a group. They stay down until the group is restored. */
     void stop(String group, SplittableRandom random) {
         soundReplicas(group, random).forEach(this::close);
         waiting.pause(random.nextInt(40));
@@ -35,7 +40,7 @@ record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
     boolean recover(String group, SplittableRandom random) {
         List<Fleet.Sighting> replicas = soundReplicas(group, random);
         if (random.nextBoolean()) {
-            // The survivor then lacks acknowledged commands.
+            // Stop the future survivor for a while, so that it misses some acknowledged commands.
             close(replicas.get(2));
             waiting.pause(random.nextInt(20));
         }
@@ -43,7 +48,10 @@ record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
         return mend(group).contains(Operation.RECOVER);
     }
 
-    /** Follows the manual after a changed rule: takes snapshots, and repairs each replica that still withholds its effects. */
+    /**
+     * Follows the documented procedure after a release changed the effects of logged commands: takes snapshots, and
+     * repairs each replica that still withholds its effects.
+     */
     void renew(String group, SplittableRandom random) {
         waiting.untilNone("renewing " + group, () -> {
             List<Fleet.Sighting> replicas = soundReplicas(group, random);
@@ -98,7 +106,10 @@ record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
                 }));
     }
 
-    /** A replica on the heap reads its state only from a snapshot. */
+    /**
+     * Damages the given replicas. Takes a snapshot of each first, because an in-memory replica can fail to load its
+     * state only when it reads a snapshot.
+     */
     private void damage(List<Fleet.Sighting> replicas) {
         for (Fleet.Sighting replica : replicas) {
             waiting.attempt(
@@ -109,7 +120,7 @@ record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
         replicas.forEach(this::close);
     }
 
-    /** Does what the manual says until the group is sound, and returns what that took. */
+    /** Applies the documented remedies until the group is healthy, and returns the operations that were needed. */
     Set<Operation> mend(String group) {
         Set<Operation> done = EnumSet.noneOf(Operation.class);
         waiting.untilNone("mending " + group, () -> {

@@ -9,47 +9,65 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Hears what the operator does, and what the hosts say is lost. Called by several threads. */
+/**
+ * Receives notifications of the operator's actions, and of the losses that the hosts report. Implementations must be
+ * thread-safe.
+ */
 public interface Reports {
-    /** A change may take effect from now on, even repeatedly. One name has one change at a time. */
+    /**
+     * Called before a change to a group. From now on the change may take effect, possibly more than once. Each group
+     * has at most one change in progress.
+     */
     void beforeChange(String group, Change change);
 
-    /** The change has ended. */
+    /** Called when the change to a group has finished. */
     void afterChange(String group);
 
-    /** A group is deleted. The status is its last, or null if it had nothing pending */
+    /**
+     * Called when a group has been deleted. {@code dropped} is its final effects status, or null if no effects were
+     * pending.
+     */
     void onDeleted(String group, @Nullable EffectsStatus dropped);
 
-    /** A group is deleted, and the deletion has said that it cannot tell what it dropped, or its answer was lost. */
+    /**
+     * Called when a group has been deleted but its dropped effects are unknown, because the deletion could not
+     * determine them or its response was lost.
+     */
     void onDeletedInDoubt(String group);
 
-    /** A restore or a recovery has told this, before its change has ended. */
+    /** Called when a restore or recovery reports a group's last event. This happens before {@link #afterChange}. */
     void onLastEvent(LastEvent last);
 
-    /** A release with a mistake is about to start. No group has a change until {@link #afterTrial}. */
+    /** Called before a deliberately faulty release is deployed. No group is changed until {@link #afterTrial}. */
     void beforeTrial();
 
-    /** The release is taken back. These groups have warned of other effects than their logs record */
+    /**
+     * Called after the faulty release has been rolled back. {@code warned} names the groups that reported effects
+     * different from those recorded in their logs.
+     */
     void afterTrial(Set<String> warned);
 
     void onTimers(String group, List<PendingTimer> timers);
 
     void beforeBackup(Backup backup);
 
-    /** Called only if the backup has succeeded. */
+    /** Called after a backup has succeeded. Not called if the backup failed. */
     void afterBackup(Backup backup);
 
-    /** All hosts are gone, and a new cluster will get all groups of a backup. */
+    /** Called when all hosts have been wiped, before a new cluster is restored from {@code backup}. */
     void onClusterLost(Backup backup);
 
-    /** The status has named two groups that disagree about their messages. Neither has a change under way. */
+    /**
+     * Called when the cluster reports two groups that disagree on the messages between them. Neither group has a change
+     * in progress.
+     */
     void onGap(Gap gap);
 
-    /** The search for gaps has said that it cannot compare with groups that are gone. */
+    /** Called when the check for message gaps reports that it cannot check groups that have been deleted. */
     void onGoneGroups();
 
     void beforeRelease(String group);
 
-    /** The events from one id up to and including another may be dropped. */
+    /** Called before the operator drops a topic's events from {@code first} to {@code last}, inclusive. */
     void beforeDrop(String group, String topic, EffectId first, EffectId last);
 }

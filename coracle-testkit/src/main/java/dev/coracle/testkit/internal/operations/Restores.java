@@ -12,10 +12,13 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
-/** Each kind of restore. Each operation tells whether it has taken place. */
+/**
+ * The operations that restore groups or the whole cluster from a backup. Each operation returns whether it was
+ * performed.
+ */
 record Restores(
         Site site, Fleet fleet, Groups groups, Waiting waiting, Backups backups, Repairs repairs, Business business) {
-    /** Replaces one group, or brings a deleted one back. */
+    /** Restores one group from a backup, either replacing the existing group or bringing back a deleted one. */
     boolean group(SplittableRandom random) {
         backups.takeFirst(random);
         String name = Groups.any(
@@ -29,7 +32,7 @@ record Restores(
         });
     }
 
-    /** Restores a group beside its original, from a backup of all groups or of that one. */
+    /** Restores a copy of a group under another name, from a backup of all groups or of that group alone. */
     boolean copy(SplittableRandom random) {
         backups.takeFirst(random);
         String source = Groups.any(
@@ -58,7 +61,7 @@ record Restores(
         return done;
     }
 
-    /** Groups that are newer than the backup stay. */
+    /** Restores all groups in a backup into the running cluster. Groups created after the backup are kept. */
     boolean all(SplittableRandom random) {
         boolean followsOutage = random.nextBoolean();
         if (followsOutage) {
@@ -67,7 +70,7 @@ record Restores(
         backups.takeFirst(random);
         return groups.with(groups.names(), () -> {
             if (followsOutage) {
-                // Messages to that group are then on their way when their senders are replaced.
+                // Stop one group first, so that messages to it are still in flight when their senders are restored.
                 repairs.stop(Groups.any(business.declaredGroups(), random), random);
             }
             return replaceAll(backups.choose(random), random.nextBoolean());
@@ -133,7 +136,8 @@ record Restores(
 
     private boolean foundFrom(Backup backup, boolean publishes) {
         giveUpCluster(backup);
-        // Otherwise the backup may have entries that its replica had not checked, or had disagreed with.
+        // Try a faulty release only on a consistent backup with no earlier faulty release. Other backups may contain
+        // entries whose effects the replica never checked, or found to differ.
         if (backup.isOfOneMoment() && !fleet.hadMistake()) {
             tryMistake(backup);
         }
@@ -149,7 +153,10 @@ record Restores(
         return true;
     }
 
-    /** A release with other effects and the same version must stop wherever it contradicts the backup. */
+    /**
+     * Checks that a release with different effects but the same version number stops in every group where it
+     * contradicts the backup.
+     */
     private void tryMistake(Backup backup) {
         restoreFirstHost(StoppedHost.Source.host(backup.in()));
         Release right = fleet.release();

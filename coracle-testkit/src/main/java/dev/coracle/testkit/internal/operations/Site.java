@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
-/** The machines on which hosts run, simulated or real. They are counted from 0. */
+/** The simulated or real machines on which the hosts run. Machines are numbered from 0. */
 public interface Site {
     /** Starts a host. */
     interface Program {
@@ -24,36 +24,42 @@ public interface Site {
 
     Path directory(int machine);
 
-    /** The hosts' tick, which is also the unit of the operator's pauses. */
+    /** Returns the hosts' tick interval, which is also the unit in which the operator's waits are measured. */
     Duration tick();
 
-    /** The world of the operator and of the application's clients. */
+    /** Returns the environment in which the operator and the application's clients run. */
     World world();
 
-    /** Runs code that may wait, on a thread of the operator. */
+    /** Runs code that may block, on a new thread of the operator. */
     void spawn(Runnable code);
 
-    /** Begins to start a host, and starts it again after each crash until {@link #stop}. */
+    /** Starts a host asynchronously, and restarts it after each crash until {@link #stop} is called. */
     void start(int machine, Program program, BiConsumer<World.Replica, StateMachine<?, ?>> onReplica);
 
-    /** Runs code that may wait in a host's process. Fails unless the host runs until the code has returned. */
+    /**
+     * Runs code that may block inside a host's process. The future fails if the host is not running, or stops before
+     * the code returns.
+     */
     <T> CompletableFuture<T> within(int machine, Function<RaftHost, T> code);
 
-    /** Closes a host, and completes when it is down. */
+    /** Closes a host. The future completes when the host is down. */
     CompletableFuture<?> stop(int machine);
 
-    /** The world in which tools reach the directory of a host that is down. */
+    /** Returns the environment in which offline tools access the data directory of a stopped host. */
     World offline(int machine);
 
-    /** Gives a host that is down an empty directory. */
+    /** Replaces the data directory of a stopped host with an empty one. */
     void wipe(int machine);
 
-    /** Lets faults begin, or ends them all. */
+    /** Starts fault injection, or ends all faults. */
     void setFaulty(boolean faulty);
 
-    /** Sets whether the responses to a group's incoming messages are lost, if this site can lose them. */
+    /**
+     * Sets whether the acknowledgments of messages delivered to a group are lost. Does nothing if this site cannot
+     * simulate such losses.
+     */
     default void setReceiptsLost(long clusterId, boolean areLost) {}
 
-    /** Adds a line to the run's diary. */
+    /** Adds a line to the run's trace. */
     void note(String line);
 }

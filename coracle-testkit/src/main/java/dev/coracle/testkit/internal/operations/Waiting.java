@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** How the operator waits and repeats, in simulated or in real time. */
+/** Provides the operator's waits and retries, in simulated or real time. */
 final class Waiting implements AutoCloseable {
     private static final int PATIENCE_TICKS = 6_000;
     private static final int RETRY_TICKS = 5;
@@ -22,7 +22,12 @@ final class Waiting implements AutoCloseable {
     private final Supplier<List<String>> findings;
     private final World.Worker timers;
 
-    /** @param findings ends all waiting once it has any, since the hosts may then never do what is waited for */
+    /**
+     * Creates an instance that waits by the site's clock.
+     *
+     * @param findings supplies the violations found so far; any violation aborts all waiting, because the awaited
+     *     condition may then never hold
+     */
     Waiting(Site site, Supplier<List<String>> findings) {
         this.site = site;
         this.findings = findings;
@@ -58,7 +63,7 @@ final class Waiting implements AutoCloseable {
         return future.join();
     }
 
-    /** Makes a call once, and tells whether it has succeeded. */
+    /** Makes a call once, and returns whether it succeeded. */
     boolean attempt(String what, Supplier<CompletableFuture<?>> call) {
         try {
             get(call.get());
@@ -70,12 +75,12 @@ final class Waiting implements AutoCloseable {
         }
     }
 
-    /** Repeats a call until it succeeds. */
+    /** Retries a call until it succeeds, and returns its result. */
     <T extends @Nullable Object> T call(String what, Supplier<CompletableFuture<T>> call) {
         return insist(what, () -> get(call.get()));
     }
 
-    /** Repeats a step until it throws no exception. */
+    /** Retries a step until it completes without an exception, and returns its result. */
     <T extends @Nullable Object> T insist(String what, Callable<T> step) {
         long beginNanos = site.world().clock().nanoTime();
         String last = "";
@@ -96,7 +101,7 @@ final class Waiting implements AutoCloseable {
         }
     }
 
-    /** Waits until nothing is in the way. */
+    /** Waits until {@code obstacles} returns an empty collection. */
     void untilNone(String what, Callable<Collection<?>> obstacles) {
         insist(what, () -> {
             Collection<?> found = obstacles.call();

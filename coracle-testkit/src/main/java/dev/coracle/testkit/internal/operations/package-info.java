@@ -1,5 +1,6 @@
 /**
- * An operator who takes any application through the operations of the manual, on simulated or real hosts.
+ * A simulated operator who performs the documented administrative operations while an application runs, on simulated or
+ * real hosts.
  *
  * <p>Internal: not covered by the API's compatibility promise.
  */

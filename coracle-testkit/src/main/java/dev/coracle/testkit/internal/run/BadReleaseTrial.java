@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * ({@link Invariant#BAD_RELEASES_HALT}), and rolls the release back.
  */
 final class BadReleaseTrial {
-    /** Longer than a host waits for a replica whose group is broken everywhere. */
+    /**
+     * The duration of the trial. It is longer than a starting host waits for a replica whose group is broken on all
+     * hosts.
+     */
     private static final Duration LENGTH = Timing.REQUEST_TIMEOUT.multipliedBy(8);
 
     private @Nullable Host brokenHost;
@@ -31,7 +34,7 @@ final class BadReleaseTrial {
         }
     }
 
-    /** Lets the cluster become healthy before and after the trial. */
+    /** Runs the trial. Waits for the cluster to become healthy before and afterward. */
     void run(HostCluster cluster, RunSteps steps, SplittableRandom random) {
         Processes processes = cluster.processes();
         steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
@@ -41,7 +44,8 @@ final class BadReleaseTrial {
             return;
         }
         List<String> groups = cluster.hostedGroups().stream().map(HostedGroup::name).toList();
-        // A host creates the first state machine of each declaration itself, and would not start at all if that failed.
+        // Prefer a shard other than the first. A host creates the first state machine of each declaration during
+        // startup, and would not start at all if that failed.
         List<String> laterShards = groups.stream().filter(name -> name.matches(".*/[1-9].*")).toList();
         boolean fails = !laterShards.isEmpty() && random.nextInt(3) > 0;
         List<String> candidates = fails ? laterShards : groups;

@@ -4,12 +4,15 @@ import dev.coracle.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** A state that is only its size. A command adds so many KiB to its snapshots, and returns their total. */
+/**
+ * A state machine whose only state is its size. Each command adds the given number of KiB to its snapshots, and returns
+ * the new total.
+ */
 final class Ballast implements StateMachine<Long, Long> {
     private Runnable onLoading = () -> {};
     private long kibibytes;
 
-    /** Sets what runs after each KiB of the next restore. */
+    /** Sets a callback that runs after each KiB that the next snapshot restore reads. */
     void onLoading(Runnable listener) {
         onLoading = listener;
     }

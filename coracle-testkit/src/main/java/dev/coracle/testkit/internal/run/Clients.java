@@ -38,7 +38,8 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
      * @param sessions whether commands belong to sessions, and are retried when their outcome is unknown
      * @param leases whether some reads use the leader's lease
      * @param timeout the timeout of each request
-     * @param groups how many groups have such clients; they rest that many times as long
+     * @param groups the number of groups that have such clients; the pause between requests is multiplied by this
+     *     number
      */
     record Settings(boolean sessions, boolean leases, Duration timeout, int groups) {
         /**
@@ -102,7 +103,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         clients.forEach(Client::rest);
     }
 
-    /** Begins no further requests. */
+    /** Stops the clients from sending new requests. */
     void end() {
         left = 0;
     }

@@ -20,9 +20,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The clients and operators of an {@link EffectsRun}. They check that each key has one outcome. */
+/**
+ * The simulated clients and operators of an {@link EffectsRun}. The clients check that all requests with the same
+ * idempotency key have the same outcome.
+ */
 final class EffectsLoad {
-    /** An order with a key, which clients repeat. */
+    /** A command with an idempotency key, which clients retry. */
     private static final class Keyed {
         final int group;
         final Order order;
@@ -60,7 +63,7 @@ final class EffectsLoad {
         return done;
     }
 
-    /** A restored cluster may lack any key. */
+    /** Forgets all idempotency keys used so far, because a restored cluster may have lost any of them. */
     void forgetKeys() {
         keyed.clear();
     }
@@ -89,7 +92,10 @@ final class EffectsLoad {
         return new Order(random.nextInt(8) == 0 ? Order.Kind.DOOMED : Order.Kind.WORK, key, 0, 3, random.nextInt());
     }
 
-    /** Proposes through a host's replica, or through the client if that does not run. */
+    /**
+     * Proposes a command through the replica on {@code host}, or through the remote client if that replica is not
+     * running.
+     */
     CompletableFuture<Long> propose(int host, int group, Order order) {
         Raft<Order, Long, ?> member = shape.groups().get(group).member(host);
         return counted(
@@ -118,7 +124,7 @@ final class EffectsLoad {
                 : shape.groups().get(request.group).member(host);
         boolean inSession = random.nextInt(4) == 0;
         Once key = Once.key("key " + request.order.subject());
-        // The key takes the place of the session, which therefore need not exist.
+        // The session need not exist, because the idempotency key is used for deduplication instead.
         SessionId session = new SessionId(1, 1);
         Supplier<Proposer<Order, Long>> proposer = () -> {
             if (member != null) {
@@ -150,7 +156,10 @@ final class EffectsLoad {
         request.outcome = outcome;
     }
 
-    /** Makes a request that changes nothing in a cluster without a gap, and that was not restored. */
+    /**
+     * Makes a random administrative request. The request has no effect unless the cluster has a message gap or was
+     * restored.
+     */
     private void operate(int host, int group, SplittableRandom random) {
         Raft<Order, Long, ?> member =
                 random.nextBoolean() ? null : shape.groups().get(group).member(host);

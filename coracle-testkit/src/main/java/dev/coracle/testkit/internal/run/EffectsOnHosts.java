@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link Tally tallies} of a {@link Layout} on hosts. */
+/** Runs the {@link Tally} state machines of a {@link Layout} on a cluster of multi-group hosts. */
 final class EffectsOnHosts implements EffectsShape {
     private final HostCluster cluster;
     private final Processes processes;
@@ -54,7 +54,8 @@ final class EffectsOnHosts implements EffectsShape {
                     .applicationVersion(choices.since())
                     .publisher(Tally.TOPIC, choices.receiver().publisherOf(host));
             if (placement != null) {
-                // A host may lead the plain group without ever running a machine with effects, which would do this.
+                // Synchronize the wall clock explicitly. Starting a state machine with effects would do so, but this
+                // host may only lead the group without effects.
                 host.synchronizeCalendar();
                 placement.configure(processes.numberOf(host), builder);
             }
@@ -136,7 +137,7 @@ final class EffectsOnHosts implements EffectsShape {
         client = null;
     }
 
-    /** Hosts of even numbers write it themselves. */
+    /** Starts a backup. An even-numbered host writes the backup itself; for other hosts, the remote client takes it. */
     @Override
     public void backUp(int host) {
         RaftHost own = host % 2 == 0 ? cluster.host(host) : null;
@@ -169,7 +170,8 @@ final class EffectsOnHosts implements EffectsShape {
 
     @Override
     public boolean restoreOlderState(Operator operator, Runnable meanwhile, SplittableRandom random) {
-        // Mostly take a new backup under load: one that succeeded during the faults is often of an idle moment.
+        // Usually take a new backup under load, because a backup that succeeded during the faults often captured an
+        // idle cluster.
         backup = random.nextInt(4) == 0 ? backup : null;
         for (int tries = 0; backup == null || backingUp; tries++) {
             RunSteps.require(Invariant.BACKUP_COMPLETE, tries < 200, "healthy hosts write no backup: " + cluster);
@@ -186,7 +188,10 @@ final class EffectsOnHosts implements EffectsShape {
         return publishing;
     }
 
-    /** The groups that one host leads then get their snapshots and marks later than the others. */
+    /**
+     * Takes a backup while one link is slow, so that the groups led by one host get their snapshots and backup barriers
+     * later than the others.
+     */
     private void backUpOverSlowLink(SplittableRandom random) {
         int host = random.nextInt(processes.hosts());
         int other = Math.max(0, groups.get(random.nextInt(layout.shards())).leader());

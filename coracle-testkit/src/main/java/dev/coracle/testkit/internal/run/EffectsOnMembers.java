@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** One {@link Tally} on single members. */
+/** Runs one {@link Tally} state machine on a cluster of standalone members. */
 final class EffectsOnMembers implements EffectsShape {
     private final Cluster<Order, Long> cluster;
     private final Processes processes;

@@ -38,19 +38,22 @@ import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs one seed of events, timers, messages and keys: on single members or on hosts, on the heap or on disk. */
+/**
+ * Simulates events, timers, messages and idempotency keys for one seed. The run uses standalone members or hosts, with
+ * in-memory or on-disk state machines.
+ */
 public final class EffectsRun implements SeedRun {
     private static final Duration FAULTY_TIME = Duration.ofSeconds(3);
     private static final long MEAN_PAUSE_NANOS = 25_000_000;
     private static final long MAX_SKEW_MILLIS = 2_000;
 
-    /** About twenty effects. */
+    /** A small limit on the size of pending effects, which holds about twenty of them. */
     private static final long TIGHT_BYTES = 3_000;
 
     private static final int FLOOD_MESSAGES = 40;
     private static final int RELAY_HOPS = 60;
 
-    /** These need the application of a {@link WorkloadRun}. */
+    /** The faults that this run cannot inject, because they need the application of a {@link WorkloadRun}. */
     private static final Set<Fault> APPLICATION_FAULTS =
             EnumSet.of(Fault.APPLICATION_THROWS, Fault.THROWING_COMMAND, Fault.MIXED_VERSIONS);
 
@@ -71,14 +74,19 @@ public final class EffectsRun implements SeedRun {
     private Set<String> callsDuringFaults = Set.of();
     private int operations;
 
-    /** Null unless groups have numbers of replicas. */
+    /** The trial that moves replicas, or null if every group runs on all hosts. */
     private final PlacementTrial.@Nullable Run moves;
 
     public EffectsRun(long seed, Options options) {
         this(seed, options, false);
     }
 
-    /** @param places whether the groups have numbers of replicas; the seed must then be odd */
+    /**
+     * Sets up the run.
+     *
+     * @param places whether each group has a replication factor instead of running on all hosts; the seed must then be
+     *     odd
+     */
     public EffectsRun(long seed, Options options, boolean places) {
         this.seed = seed;
         plan = options.plan();
@@ -149,7 +157,10 @@ public final class EffectsRun implements SeedRun {
         return new Target(shape.groups().get(group), crowd, (host, served) -> write(host, group, served));
     }
 
-    /** A group that refuses a command because other groups or its publisher are away has served it. */
+    /**
+     * Sends a write for an availability check. The write also counts as served if the group refuses it because other
+     * groups or its publisher are unavailable.
+     */
     private void write(int host, int group, LongConsumer served) {
         RaftGroup<Order, Long> target = shape.groups().get(group);
         RaftNode leader = target.leader() < 0 ? null : target.node(target.leader());
@@ -223,7 +234,7 @@ public final class EffectsRun implements SeedRun {
         }
     }
 
-    /** Waits until all that was caused has happened, and then compares the members. */
+    /** Waits until all pending effects have been carried out, and then compares the members' states. */
     private void settle() {
         long untilNanos = processes.time().plus(Timing.RECOVERY_LIMIT).toNanos();
         steps.recover(untilNanos);
@@ -273,7 +284,10 @@ public final class EffectsRun implements SeedRun {
         return pending;
     }
 
-    /** A group whose publisher is down must refuse commands in time. And a ring of full groups must empty itself. */
+    /**
+     * Checks backpressure. A group whose publisher is down must start refusing commands in time, and full groups that
+     * send messages in a ring must drain without deadlock.
+     */
     private void fillAndEmpty() {
         receiver.setDown(true);
         int accepted = 0;
@@ -301,7 +315,7 @@ public final class EffectsRun implements SeedRun {
         settle();
     }
 
-    /** Makes each shard send messages, which are passed on so many times. */
+    /** Makes each shard send the given number of messages, each of which is forwarded {@code hops} times. */
     private void flood(int messages, int hops) {
         for (int group = 0; group < layout.shards(); group++) {
             var unused = load.propose(
@@ -311,7 +325,10 @@ public final class EffectsRun implements SeedRun {
         }
     }
 
-    /** A backup can only be inconsistent if messages move while it is cut. */
+    /**
+     * Runs the load while messages are relayed between groups. A backup can be inconsistent only if messages are in
+     * flight while it is taken.
+     */
     private void runLoadWithRelays() {
         flood(1, RELAY_HOPS);
         runLoad(Duration.ofMillis(250));

@@ -13,9 +13,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** What an {@link EffectsRun} needs of its cluster, which has either single members or hosts. */
+/** The cluster of an {@link EffectsRun}, which consists of either standalone members or multi-group hosts. */
 interface EffectsShape {
-    /** The settings that a seed has chosen. A limit of 0 leaves the default. */
+    /** The settings that were randomly chosen for a run. A limit of 0 means the default limit. */
     record Choices(
             Tally.Rules rules,
             Receiver receiver,
@@ -28,28 +28,28 @@ interface EffectsShape {
 
     Deployment<?, ?> cluster();
 
-    /** By the numbers of the {@link Layout}. */
+    /** Returns the groups, indexed by their numbers in the {@link Layout}. */
     List<? extends RaftGroup<Order, Long>> groups();
 
-    /** The process of the client outside the cluster. */
+    /** Returns the process in which the remote client runs. */
     SimProcess clientProcess();
 
     RaftClient<Order, Long> client(int group);
 
-    /** The operator's controls of a group's effects. They run in the client's process. */
+    /** Returns the administrative API for a group's effects. Its calls run in the remote client's process. */
     EffectsControl control(int group);
 
-    /** Drops clients that may have found another cluster. */
+    /** Discards the clients that may have connected to a different cluster. */
     void discardClients();
 
-    /** Begins a backup while the load goes on, if the shape has a use for it. */
+    /** Starts a backup while the load continues. Does nothing if this kind of cluster does not use such backups. */
     default void backUp(int host) {}
 
     /**
-     * Loses the cluster, and starts one member or host from an older state.
+     * Simulates the loss of the cluster, and starts one member or host from an older state.
      *
-     * @param meanwhile lets the load go on for a while
-     * @return whether the restore has released the publishers
+     * @param meanwhile runs the client load for a while
+     * @return whether the restore released the event publishers
      */
     boolean restoreOlderState(Operator operator, Runnable meanwhile, SplittableRandom random);
 }

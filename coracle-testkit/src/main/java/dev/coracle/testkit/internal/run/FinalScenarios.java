@@ -87,10 +87,10 @@ abstract class FinalScenarios {
         }
     }
 
-    /** Takes a backup on a host, and replaces the cluster by one that is restored from it. */
+    /** Takes a backup on a host, and replaces the cluster with a new one restored from that backup. */
     abstract void rebuildFromBackup(int host) throws IOException, StartException, StorageException;
 
-    /** Replaces the cluster by one that has the data of one host's directory. */
+    /** Replaces the cluster with a new one built from one host's data directory. */
     abstract void rebuildFromSurvivor(int host) throws IOException, StartException, StorageException;
 
     List<Integer> members() {
@@ -161,7 +161,7 @@ abstract class FinalScenarios {
         recover();
     }
 
-    /** Gives a host its own disk again, after it has refused a copy. */
+    /** Gives a host its original disk back, after the host has refused to run on a copy. */
     void putBack(int host, SimDisk original) {
         processes.host(host).replaceDisk(original);
     }

@@ -21,13 +21,13 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Makes an operator's calls that concern one group of the hosts, and checks the result of each. */
+/** Makes the administrative API calls that concern one hosted group, and checks the result of each. */
 final class GroupAdministrator {
     private final HostCluster cluster;
     private final CallTracker calls;
     private final RemoteClient<HostClient> remote;
 
-    /** The highest log index that a group has acknowledged. */
+    /** Returns the highest log index that a group has acknowledged to a client. */
     private final ToLongFunction<HostedGroup<?, ?>> acknowledged;
 
     private final SplittableRandom random;
@@ -44,7 +44,7 @@ final class GroupAdministrator {
         this.random = random;
     }
 
-    /** Makes a random call about a group's replica on a host that runs. */
+    /** Makes a random administrative call for a group's replica on a running host. */
     void act(HostedGroup<?, ?> group, int host) {
         HostClient client = remote.get();
         String name = group.name();
@@ -78,7 +78,7 @@ final class GroupAdministrator {
                         "transferLeadership/2", Inspections.REPORT_TIMEOUT, () -> client.transferLeadership(name, id));
             }
             default -> {
-                // The operator restarts the replicas that have stopped. This one may be running.
+                // Restart only a running replica here. The simulated operator restarts the stopped ones.
                 if (group.member(host) != null) {
                     var unused = make("restart/2", Inspections.SAVE_TIMEOUT, () -> client.restart(name, id));
                 }
@@ -86,11 +86,11 @@ final class GroupAdministrator {
         }
     }
 
-    /** Backs up a group in its own format, or as the only group of a backup of hosts. */
+    /** Backs up a group, either in the single-group format or as a host backup that contains only this group. */
     void backUp(HostedGroup<?, ?> group, int host) {
         HostClient client = remote.get();
         RaftHost local = Objects.requireNonNull(cluster.host(host));
-        // The name of a group that may not have been created yet is refused as a wrong argument.
+        // If the group may not exist yet, avoid the calls that would reject its name as an invalid argument.
         int way = group.elections() == 0 ? 0 : random.nextInt(3);
         String call = List.of("HostClient.backupGroup/2", "HostClient.backup/2", "RaftHost.backup/2")
                 .get(way);

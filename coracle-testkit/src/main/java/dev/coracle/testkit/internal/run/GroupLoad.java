@@ -32,7 +32,7 @@ final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R
     private final Inspections<C, R> inspections;
     private final int groups;
 
-    /** What all groups of a run have in common. */
+    /** The objects and settings that all groups of a run share. */
     record Shared(
             HostCluster cluster, Releases releases, HostGateways gateways, Clients.Settings settings, int actions) {}
 
@@ -88,7 +88,10 @@ final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R
         return new Target(group, clients, inspections::write);
     }
 
-    /** Sends this group a harmful request, which {@code all} groups must survive. */
+    /**
+     * Sends this group a request that makes the application hang, throw or crash, and checks that the groups in
+     * {@code all} survive it.
+     */
     void harm(HostGateways gateways, Operator operator, List<GroupLoad<C, R, S>> all, SplittableRandom random) {
         List<AvailabilityCheck.Writer> writers =
                 all.stream().map(load -> load.target().writer()).toList();

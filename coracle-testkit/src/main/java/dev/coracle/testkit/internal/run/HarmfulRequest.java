@@ -56,7 +56,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
     interface Senders<C, R extends @Nullable Object> {
         RaftClient<Numbered<C>, Numbered<R>> openClient(boolean repeatLostQueries);
 
-        /** Returns a client for a query that ends no process. It may be one that runs beside a member. */
+        /** Returns a client for a query that does not crash any process. The client may run in a member's process. */
         default RaftClient<Numbered<C>, Numbered<R>> anyClient() {
             return openClient(true);
         }
@@ -71,7 +71,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
     private final Operator operator;
     private final Application<C, R, ?> application;
 
-    /** One for each group of the processes. All must go on serving while a query hangs. */
+    /** One writer for each group that the processes host. Every group must keep serving writes while a query hangs. */
     private final List<AvailabilityCheck.Writer> writers;
 
     private final SplittableRandom random;
@@ -199,7 +199,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
         require(hung.size() <= 1, "one request hangs the members at " + hung);
     }
 
-    /** Returns the clients of a cluster of single members. */
+    /** Returns the client factory for a cluster of standalone members. */
     static <C, R extends @Nullable Object> Senders<C, R> sendersOf(Cluster<Numbered<C>, Numbered<R>> cluster) {
         Processes processes = cluster.processes();
         return new Senders<>() {

@@ -26,16 +26,19 @@ import java.util.SplittableRandom;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Opens the ways to a hosted group that do not begin at one of its replicas. A shard is reached by one of its keys. */
+/**
+ * Opens gateways that reach a hosted group through a client rather than through one of its replicas. A shard is
+ * addressed by one of its keys.
+ */
 final class HostGateways {
-    /** A group or a set of shards as a client knows it. {@code shards} is 0 for a group. */
+    /** A client's description of a group or shard set. {@code shards} is 0 for a single group. */
     private record Declared(int shards, GroupType<?, ?, ?> type) {}
 
     private final HostCluster cluster;
     private final RemoteClient<HostClient> remote;
     private final Map<String, Declared> declared = new HashMap<>();
 
-    /** The sets of shards whose number {@link #setsOf} has learned. */
+    /** The shard sets whose shard count the client {@link #setsOf} has already fetched, by name. */
     private final Map<String, Shards<?, ?>> sets = new HashMap<>();
 
     private @Nullable HostClient setsOf;
@@ -53,7 +56,10 @@ final class HostGateways {
         return HostClient.builder().addresses(cluster.processes().addresses()).requestTimeout(Timing.REQUEST_TIMEOUT);
     }
 
-    /** Returns the clients that send harmful requests to a group. A {@link HostClient} cannot verify, so a replica does. */
+    /**
+     * Returns the factory of clients that send harmful requests to a group. Verification requests go through a replica,
+     * because {@link HostClient} has no such call.
+     */
     <C, R extends @Nullable Object> HarmfulRequest.Senders<C, R> harmfulSenders(
             HostedGroup<?, ?> group, SplittableRandom random) {
         Processes processes = cluster.processes();
@@ -64,7 +70,7 @@ final class HostGateways {
                 HostClient client = builder()
                         .repeatLostQueries(repeatLostQueries)
                         .open(processes.bootClient().world());
-                // Closing the client of a group leaves the HostClient running, and it would call the hosts for ever.
+                // Close the HostClient later. Closing only the group's client would leave it calling the hosts forever.
                 processes.after(HarmfulRequest.TIMEOUT.multipliedBy(4), client::close);
                 return client.client(group.name(), (GroupType<Numbered<C>, Numbered<R>, ?>) type(group.name()));
             }
@@ -102,17 +108,17 @@ final class HostGateways {
         };
     }
 
-    /** Returns the type of a group or shard for the processes of clients. */
+    /** Returns the group type that client processes use for a group or shard. */
     GroupType<?, ?, ?> type(String group) {
         return Objects.requireNonNull(declared.get(declarationOf(group))).type;
     }
 
-    /** The client that runs in a process of its own. */
+    /** Returns the remote client, which runs in its own process. */
     RemoteClient<HostClient> remote() {
         return remote;
     }
 
-    /** Records a declaration, with the type that {@link #remote} uses for it. */
+    /** Records that a group or shard set was declared, and the group type that {@link #remote} uses for it. */
     void onDeclared(String name, int shards, GroupType<?, ?, ?> type) {
         declared.put(name, new Declared(shards, type));
     }
@@ -135,8 +141,8 @@ final class HostGateways {
         GroupType<C, R, ?> type = (GroupType<C, R, ?>) type(group);
         Shards<C, R> shards = (Shards<C, R>) sets.get(name);
         if (shards == null && !name.equals(group)) {
-            // This call waits for a host, so it needs a thread. Until it has returned, shards are reached by their
-            // names.
+            // This call blocks until a host responds, so it needs its own thread. Until it returns, shards are
+            // addressed by name.
             var unused = cluster.calls()
                     .block(
                             remote.process(),
@@ -155,7 +161,10 @@ final class HostGateways {
         return new Gateway.Remote<>(cluster.calls(), remote, chosen, timeout, random);
     }
 
-    /** A host's own client also reaches the groups of which it has no replica. */
+    /**
+     * Picks the host whose local client sends a request. A host's client can also reach groups that have no replica on
+     * that host.
+     */
     private int anyHostFor(String group, int withReplica, SplittableRandom random) {
         int other = cluster.group(group).isAssigned()
                 ? random.nextInt(cluster.processes().hosts())

@@ -48,18 +48,21 @@ final class HostInspections {
     private final Operator operator;
     private final RemoteClient<HostClient> remote;
 
-    /** The highest log index that a group has acknowledged. */
+    /** Returns the highest log index that a group has acknowledged to a client. */
     private final ToLongFunction<HostedGroup<?, ?>> acknowledged;
 
     private final Releases releases;
 
-    /** The group that has a service, or the empty string. */
+    /** The name of the group that runs a {@code GroupService}, or the empty string if there is none. */
     private final String serviceGroup;
 
     private final SplittableRandom random;
     private final GroupAdministrator administration;
 
-    /** Since when a group is known to have had no leader, after this many elections. */
+    /**
+     * A period in which a group has had no leader: the group's election count at that point, and the time when this was
+     * first observed.
+     */
     private record Vacancy(int elections, Duration since) {}
 
     private final Map<String, Vacancy> vacancies = new HashMap<>();
@@ -67,7 +70,7 @@ final class HostInspections {
     private long clusterId;
     private String clusterName = "";
 
-    /** The id of a host that has lost its disk and was still a member at the last look, or 0. */
+    /** The ID of a host that has lost its disk and was still a member when last checked, or 0. */
     private long lostId;
 
     private boolean over;
@@ -141,7 +144,7 @@ final class HostInspections {
             }
             case 4 -> check(cluster.call(number, "RaftHost.balanceLeaders/0", host::balanceLeaders), this::checkMoved);
             case 5 -> {
-                // The operator restarts the replicas that have stopped. This one may be running.
+                // Restart only a running replica here. The simulated operator restarts the stopped ones.
                 if (group.member(number) != null) {
                     check(
                             calls.make(
@@ -190,7 +193,7 @@ final class HostInspections {
         });
     }
 
-    /** Whether a group that has had a leader has had none since a look ten election timeouts ago. */
+    /** Checks whether a group that once had a leader has been observed without one for ten election timeouts. */
     private boolean isLongLeaderless(HostedGroup<?, ?> group) {
         Vacancy vacancy = vacancies.get(group.name());
         if (group.leader() >= 0 || group.elections() == 0) {
@@ -242,7 +245,9 @@ final class HostInspections {
                                 + " was acknowledged before the call"));
     }
 
-    /** Checks that a host lists a group whose replica runs, and hands out that replica and its service. */
+    /**
+     * Checks that a host lists a group whose replica is running, and returns that replica and its service when asked.
+     */
     private void checkGroups(int number, RaftHost host, HostedGroup<?, ?> group) {
         RaftNode node = group.node(number);
         if (node == null || group.member(number) == null) {
@@ -286,7 +291,7 @@ final class HostInspections {
             case 3 -> check(remotely("HostClient.balanceLeaders/0", client::balanceLeaders), this::checkMoved);
             case 4 -> check(remotely("HostClient.canStop/1", () -> client.canStop(host.id())), this::checkAnswer);
             case 5 -> {
-                // The id 0 is nobody's.
+                // If no host is lost, the ID is 0, which matches no host.
                 long lost = operator.lostId();
                 check(remotely("HostClient.removeLost/1", () -> client.removeLost(lost)), nothing -> {});
             }
@@ -294,7 +299,10 @@ final class HostInspections {
         }
     }
 
-    /** Removes a host that has lost its disk again, as soon as it has left the root group. The other groups may still count it. */
+    /**
+     * Repeats the removal of a host that has lost its disk, as soon as that host has left the root group. Other groups
+     * may still have it as a member.
+     */
     private void removeIfReplaced() {
         List<Member> members = operator.members();
         if (!members.isEmpty() && members.stream().noneMatch(member -> member.id() == lostId)) {
@@ -304,7 +312,10 @@ final class HostInspections {
         lostId = lostId == 0 ? operator.lostId() : lostId;
     }
 
-    /** The fault REMOVE takes hosts that run. This removes one that is gone anyway, unless {@code lost} is 0. */
+    /**
+     * Removes a host that is already lost, unless {@code lost} is 0. Running hosts are removed by the REMOVE fault
+     * instead.
+     */
     private void remove(long lost) {
         if (lost != 0) {
             HostClient client = remote.get();

@@ -40,18 +40,33 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Runs one seed with hosts. Each group and each shard has its own {@link Workload}, clients and checkers. */
+/**
+ * Simulates a cluster of multi-group hosts for one seed. Each group and each shard has its own {@link Workload},
+ * clients and checkers.
+ */
 public final class HostRun<C, R extends @Nullable Object, S extends StateMachine<C, R>> implements SeedRun {
-    /** A seed draws one of these numbers of client actions, which its groups share. Faults last until they are done. */
+    /**
+     * The possible numbers of client actions in a run, which are divided among its groups. Faults are injected until
+     * all actions are done.
+     */
     private static final List<Integer> ACTIONS = List.of(100, 100, 100, 150, 300);
 
-    /** The usual numbers of shards. Most are small, because an idle group costs about as much as a busy one. */
+    /**
+     * The possible numbers of shards in a typical run. Most are small, because simulating an idle group costs about as
+     * much as a busy one.
+     */
     private static final List<Integer> SHARDS = List.of(1, 1, 2, 2, 3);
 
-    /** With this heap, the budgets for messages, unwritten entries, caches and catching up hold only a few commands. */
+    /**
+     * A heap so small that the memory budgets for messages, unwritten entries, caches and catching up hold only a few
+     * commands.
+     */
     private static final Heap TINY_HEAP = new Heap(128 << 10, true, 0);
 
-    /** The operations of the n-th group are numbered from n times its number of actions. */
+    /**
+     * The number of client actions in each group. The operations of group n are numbered starting at n times this
+     * value.
+     */
     private final int actionsPerGroup;
 
     private final long seed;
@@ -64,7 +79,10 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
     private final HostCluster cluster;
     private final GroupLoad.Shared shared;
 
-    /** Whether the groups keep their default limits for snapshots, and so ignore the next two fields. */
+    /**
+     * Whether the groups use the default snapshot settings, and ignore {@code snapshotEntries} and
+     * {@code catchUpEntries}.
+     */
     private final boolean usesDefaults;
 
     private final int snapshotEntries;
@@ -79,7 +97,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
     private final int firstGroups;
     private final boolean sendsHarmfulRequest;
 
-    /** Both are null if all groups run on all hosts. */
+    /** The replica placement trial. This field and {@code moves} are null if every group runs on all hosts. */
     private final @Nullable PlacementTrial placement;
 
     private final PlacementTrial.@Nullable Run moves;
@@ -89,7 +107,11 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         this(workloads, seed, options, mayUseDisk, false);
     }
 
-    /** @param places whether groups have numbers of replicas */
+    /**
+     * Sets up the run.
+     *
+     * @param places whether each group has a replication factor instead of running on all hosts
+     */
     public HostRun(
             Supplier<? extends Workload<C, R, S>> workloads,
             long seed,
@@ -255,7 +277,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
             requireLeadersSpread();
         }
         steps.compareStates();
-        // A scenario mostly waits, and takes longer than all the faults of a small seed.
+        // A final scenario spends most of its time waiting, and takes longer than the whole fault phase of a small run.
         SplittableRandom last = new SplittableRandom(~seed);
         if (moves != null) {
             moves.loseZone();
@@ -305,7 +327,8 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         if (moves != null) {
             moves.begin();
         }
-        // Later groups may not be created while faults go on, so the run does not wait for their clients.
+        // Wait only for the clients of the initial groups. Groups declared later may never be created while faults
+        // continue.
         List<GroupLoad<C, R, S>> first = List.copyOf(loads);
         if (!processes.runUntil(() -> !nemesis.isInTrial() && areDone(first), WorkloadRun.MAX_RUN_TIME)) {
             throw new Violation(Invariant.EVERY_REQUEST_ENDS, "the clients are not done: " + cluster, null);
@@ -339,7 +362,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                                                         || load.clients().askLastQueries(host)));
     }
 
-    /** Asks each host to balance its leaders until the hosts lead equally many groups. */
+    /** Asks each host to balance leadership until all hosts lead the same number of groups. */
     private void requireLeadersSpread() {
         long untilNanos = processes.time().plus(Timing.RECOVERY_LIMIT).toNanos();
         while (true) {

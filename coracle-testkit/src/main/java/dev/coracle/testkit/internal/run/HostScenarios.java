@@ -22,7 +22,7 @@ import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** The final scenarios for hosts. */
+/** The disaster scenarios that end a run on a cluster of multi-group hosts. */
 final class HostScenarios extends FinalScenarios {
     private final HostCluster cluster;
     private final Function<String, GroupType<?, ?, ?>> types;
@@ -37,7 +37,10 @@ final class HostScenarios extends FinalScenarios {
         this.types = types;
     }
 
-    /** A host often notices a copy before its start returns. The operator would then discard the disk that has been put back. */
+    /**
+     * Gives a host its original disk back, and clears its start failure. A host often detects a copied disk during
+     * startup, and that failure would make the operator discard the original disk.
+     */
     @Override
     void putBack(int host, SimDisk original) {
         super.putBack(host, original);
@@ -71,7 +74,10 @@ final class HostScenarios extends FinalScenarios {
         rebuild(sources);
     }
 
-    /** Checks that a host whose power was cut has each group, with the log that the checkers have read from its disk. */
+    /**
+     * Checks that the directory of a host whose power was cut contains every group, with the same log that the checkers
+     * read from its disk.
+     */
     private void checkContents(StoppedHost stopped, int host) throws StorageException {
         RunSteps.require(
                 Invariant.NOTHING_FORGOTTEN,
@@ -87,7 +93,10 @@ final class HostScenarios extends FinalScenarios {
         }
     }
 
-    /** Backs up all groups at once, or in two parts. The first part is sometimes one group in the format of a single member. */
+    /**
+     * Backs up all groups of a stopped host, in one backup or in two. The first of two backups is sometimes a single
+     * group in the standalone member's format.
+     */
     private List<StoppedHost.Source> backUp(StoppedHost stopped) throws IOException, StorageException {
         ByteArrayOutputStream first = new ByteArrayOutputStream();
         List<String> rest = new ArrayList<>(stopped.groups());
@@ -142,7 +151,7 @@ final class HostScenarios extends FinalScenarios {
         until(Invariant.RECOVERY, () -> runsAllGroups(List.of(first, second)), "the restored groups do not grow");
     }
 
-    /** Loses all hosts, and starts a new one from a backup that lacks their newest commands. */
+    /** Crashes all hosts, and starts a new host from a backup that lacks their most recent commands. */
     void replaceByOlderState(StoppedHost.Source backup) {
         crashAll();
         int first = addHost();

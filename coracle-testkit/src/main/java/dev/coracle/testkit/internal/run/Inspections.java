@@ -63,7 +63,10 @@ final class Inspections<C, R extends @Nullable Object> {
     private final Application<C, R, ?> application;
     private final CommandLedger ledger;
 
-    /** Null for a hosted group, because a {@link ClusterClient} addresses the cluster of hosts. */
+    /**
+     * The administrative client. Null for a hosted group, because a {@link ClusterClient} can address only the cluster
+     * as a whole.
+     */
     private final @Nullable RemoteClient<ClusterClient> console;
 
     private final CallTracker calls;
@@ -85,7 +88,7 @@ final class Inspections<C, R extends @Nullable Object> {
         this.random = random;
     }
 
-    /** Begins the calls. The more groups are inspected, the fewer each gets. */
+    /** Starts making the random calls. The more groups are inspected, the less often each group is called. */
     void begin(int groups) {
         processes.after(Duration.ofNanos(random.nextLong(2 * MEAN_PAUSE_NANOS * groups)), () -> {
             if (!over) {

@@ -24,7 +24,10 @@ final class MajorityWatch {
                 .orElseThrow();
     }
 
-    /** Requires a majority of voters on the other hosts that have reached a commit index. */
+    /**
+     * Checks that a majority of the group's voters have reached the index {@code commit}, not counting the host
+     * {@code stopping}.
+     */
     static void requireWithout(int stopping, RaftGroup<?, ?> group, long commit) {
         ConfState configuration = newestView(group).configuration();
         for (List<Long> voters : List.of(configuration.voters(), configuration.votersOutgoing())) {

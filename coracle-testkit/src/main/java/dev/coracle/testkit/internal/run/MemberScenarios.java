@@ -17,7 +17,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
-/** The final scenarios for single members. */
+/** The disaster scenarios that end a run on a cluster of standalone members. */
 final class MemberScenarios extends FinalScenarios {
     private final Cluster<?, ?> cluster;
 

@@ -20,12 +20,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Runs one seed of an application through the operations of the manual. A {@code Plan} selects among these, not among requests. */
+/**
+ * Runs an application through the documented administrative operations for one seed. A {@code Plan} selects
+ * administrative operations here, not client requests.
+ */
 public final class OperationsRun implements SeedRun {
     private static final int ROUNDS = 2;
     private static final int STEPS = 8;
 
-    /** A seed has few kinds of operations, so that each often meets the others and itself. */
+    /**
+     * The number of kinds of operation in one run. It is small so that each kind often overlaps with the others and
+     * with itself.
+     */
     private static final int KINDS = 5;
 
     private final long seed;
@@ -55,7 +61,7 @@ public final class OperationsRun implements SeedRun {
     @Override
     public SeedReport run() {
         List<Operation> kinds = new ArrayList<>(List.of(Operation.CREATE, Operation.BACKUP));
-        // Consecutive seeds go through all kinds.
+        // Derive the first kind from the seed, so that consecutive seeds cover all kinds.
         kinds.add(Operation.values()[Math.floorMod(seed, Operation.values().length)]);
         for (int kind = 1; kind < KINDS; kind++) {
             kinds.add(Operation.values()[random.nextInt(Operation.values().length)]);

@@ -38,15 +38,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the groups of a run numbers of replicas and its hosts zones. During the faults it acts as an operator who moves replicas,
- * pauses the moves, drains hosts and changes a number. Most runs also have a {@link TenantTrial}. Afterwards it checks where the replicas have come to rest.
+ * Tests replica placement. This class gives each group a replication factor and each host a zone. During the faults it
+ * acts as an operator who moves replicas, pauses moves, drains hosts and changes a replication factor. Afterward it
+ * checks the final placement. Most runs also have a {@link TenantTrial}.
  */
 final class PlacementTrial {
     private static final List<Integer> HOSTS = List.of(3, 4, 4, 4, 4, 4, 5, 5, 5, 6, 6, 9);
     private static final int USUAL_REPLICAS = 3;
     private static final Duration STILL_TIME = Duration.ofNanos(6 * Timing.ELECTION_NANOS);
 
-    /** How often a healthy cluster may be found unsettled, each time after the {@link #STILL_TIME}. */
+    /**
+     * How many checks, each after waiting {@link #STILL_TIME}, may find the placement of a healthy cluster still
+     * unsettled.
+     */
     private static final int MAX_LOOKS = 8;
 
     private static final String NOT_BEGUN = "planned moves do not begin: ";
@@ -54,25 +58,31 @@ final class PlacementTrial {
 
     private static final int MAX_MOVES_PER_GROUP = 20;
 
-    /** For how long a host may keep the files of a restore whose client has fallen silent. */
+    /** How long a host may keep the files of a restore whose client has become unresponsive. */
     private static final Duration RESTORE_EXPIRY = Duration.ofMinutes(10);
 
     private static final String AVOIDED = "the planner still avoids a host";
 
-    /** Fits a drain, whose time grows with the most groups that there can be. */
+    /** The time limit for a call. It is long enough to drain a host with the maximum number of groups. */
     private static final Duration CALL_LIMIT = Inspections.REPORT_TIMEOUT.plus(Timing.REQUEST_TIMEOUT.multipliedBy(8));
 
     private final SplittableRandom random;
     private final int hosts;
     private final int zones;
 
-    /** Null in a run whose groups are all declared. */
+    /** The record of groups created at run time, or null if all groups of the run are declared. */
     private final @Nullable TenantLedger ledger;
 
-    /** The number of replicas that starting hosts want for each declaration; 0 for one on every host. */
+    /**
+     * The replication factor that starting hosts configure for each declared group or shard set. 0 means a replica on
+     * every host.
+     */
     private final Map<String, Integer> replicaCounts = new TreeMap<>();
 
-    /** The declaration whose replica count may change once, and the hosts that have started since. */
+    /**
+     * The name of the group whose replication factor may change once. {@code upgraded} holds the hosts that have
+     * started since that change.
+     */
     private String changing = "";
 
     private @Nullable Set<Integer> upgraded;
@@ -84,7 +94,12 @@ final class PlacementTrial {
         this(random, null);
     }
 
-    /** @param violations null for a run without tenants */
+    /**
+     * Chooses the number of hosts and zones at random.
+     *
+     * @param violations receives violations that concern groups created at run time; null if the run creates no such
+     *     groups
+     */
     PlacementTrial(SplittableRandom random, @Nullable ViolationSink violations) {
         this.random = random;
         hosts = HOSTS.get(random.nextInt(HOSTS.size()));
@@ -92,7 +107,7 @@ final class PlacementTrial {
         ledger = violations == null || random.nextInt(4) == 0 ? null : new TenantLedger(violations);
     }
 
-    /** The number of hosts with which the run should begin. */
+    /** Returns the initial number of hosts for the run. */
     int hosts() {
         return hosts;
     }
@@ -101,7 +116,7 @@ final class PlacementTrial {
         return zones == 0 ? "host-" + host : "zone-" + host % zones;
     }
 
-    /** Called for each start of a host. */
+    /** Configures a host for this trial. Called each time the host starts. */
     void configure(int host, RaftHostBuilder builder) {
         if (zones > 0) {
             builder.zone(zoneOf(host));
@@ -114,7 +129,10 @@ final class PlacementTrial {
         }
     }
 
-    /** Called for each declaration. The first that is no set of shards begins on every host in half of the runs. */
+    /**
+     * Chooses the replication factor of a declared group or shard set. In half of the runs, the first unsharded group
+     * starts with a replica on every host.
+     */
     void declare(String name, List<? extends HostedGroup<?, ?>> groups) {
         boolean changes = changing.isEmpty() && groups.get(0).name().equals(name);
         changing = changes ? name : changing;
@@ -133,7 +151,7 @@ final class PlacementTrial {
         return new Run(cluster, operator, steps, isInTrial);
     }
 
-    /** The trial on its cluster. */
+    /** The execution of the placement trial on a running cluster. */
     final class Run {
         private final HostCluster cluster;
         private final Processes processes;
@@ -143,7 +161,7 @@ final class PlacementTrial {
         private final RemoteClient<HostClient> remote;
         private final @Nullable TenantTrial tenants;
 
-        /** Whether the cluster has had fewer voters than a group should have replicas. */
+        /** Whether the cluster has ever had fewer voting hosts than a group's replication factor. */
         private boolean wasShort;
 
         private int movesAfterFaults;
@@ -187,7 +205,10 @@ final class PlacementTrial {
             }
         }
 
-        /** However four voters are spread over three zones, they need one of them for a majority. */
+        /**
+         * Checks that a group spread over three zones never has more than three voters. With four voters, losing one
+         * particular zone would always cost the majority.
+         */
         private void checkZones(HostedGroup<?, ?> group, List<Long> voters) {
             if (zones == 3 && !group.name().equals(changing) && voters.size() > USUAL_REPLICAS) {
                 processes.violated(
@@ -205,7 +226,8 @@ final class PlacementTrial {
                                         .mapToInt(count -> count)
                                         .max()
                                         .orElse(0)) {
-                    // Its ordinary removal is refused, since no host could take its replicas.
+                    // Remove the host as lost. An ordinary removal would be refused, because no other host could take
+                    // its replicas.
                     var unused = call("removeLost/1", client -> client.removeLost(lost));
                 }
                 if (!over) {
@@ -313,7 +335,10 @@ final class PlacementTrial {
                     .forEach(processes::crash);
         }
 
-        /** Called after the faults. Resumes the moves, and completes the change of the replica count. */
+        /**
+         * Resumes replica moves, and completes the change of the replication factor. Called after the faults have
+         * ended.
+         */
         void end() {
             over = true;
             Set<Integer> started = upgraded;
@@ -353,7 +378,8 @@ final class PlacementTrial {
             for (String flaw = watch(end); !flaw.isEmpty(); flaw = watch(end)) {
                 if (mayExpire && flaw.contains("files")) {
                     mayExpire = false;
-                    // The hosts are paused, since their heartbeats would take twenty times the events of a whole run.
+                    // Pause the hosts during the wait. Their heartbeats would generate twenty times as many events as a
+                    // whole run.
                     IntStream.range(0, processes.hosts()).forEach(host -> processes.pause(host, RESTORE_EXPIRY));
                     processes.run(RESTORE_EXPIRY);
                     end = end.plus(RESTORE_EXPIRY);
@@ -370,7 +396,10 @@ final class PlacementTrial {
             }
         }
 
-        /** Returns what is still wrong, or the empty string. */
+        /**
+         * Watches the placement for a while, and describes what is still wrong. Returns the empty string if the
+         * placement has settled.
+         */
         private String watch(Duration end) {
             steps.recover(end.plus(Timing.RECOVERY_LIMIT).toNanos());
             List<List<Long>> before = members();
@@ -383,7 +412,7 @@ final class PlacementTrial {
             }
             PlacementStatus status = call.join();
             if (status.paused()) {
-                // A pause whose outcome was unknown has taken effect after the last resumption.
+                // A pause request with an unknown outcome took effect after the last resume, so resume again.
                 var unused = call("resumeMoves/0", HostClient::resumeMoves);
                 return "moves are paused";
             } else if (status.obstacles().stream().anyMatch(obstacle -> obstacle.contains("has failed"))) {
@@ -414,7 +443,10 @@ final class PlacementTrial {
                     .toList();
         }
 
-        /** Compares the hosts within each zone, since the zones have different sizes. */
+        /**
+         * Describes any imbalance of a declaration's replicas among hosts. Hosts are compared only within a zone,
+         * because zones differ in size.
+         */
         private String unevenness(String declaration) {
             Map<String, IntSummaryStatistics> shares = operator.voters().stream()
                     .collect(Collectors.groupingBy(
@@ -454,12 +486,15 @@ final class PlacementTrial {
             if (random.nextBoolean()) {
                 processes.runUntilDone(call("pauseMoves/0", HostClient::pauseMoves), CALL_LIMIT);
             }
-            // The replicas move anew, which says nothing about whether they settle.
+            // Reset the move count: the rollout causes new moves, which do not mean that the placement fails to settle.
             movesAfterFaults = 0;
             new Rollout(cluster, steps, random).run();
         }
 
-        /** Moves a replica between two of some hosts, if one can, and returns at one of the changes of its group's configuration. */
+        /**
+         * Starts moving a replica between two hosts of a zone, if possible. Returns in the middle of the move, at one
+         * of the group's configuration changes.
+         */
         private void beginMoveWithin(List<Integer> zone) {
             HostedGroup<?, ?> group = cluster.hostedGroups()
                     .get(random.nextInt(cluster.hostedGroups().size()));
@@ -479,7 +514,10 @@ final class PlacementTrial {
             }
         }
 
-        /** Cuts the power of a zone during a move, and requires a new leader for each group with three replicas. */
+        /**
+         * Cuts the power of a zone while a replica is being moved, and checks that each group with three replicas still
+         * gets a leader.
+         */
         void loseZone() {
             List<Integer> voters = operator.voters();
             if (zones != 3
@@ -494,7 +532,7 @@ final class PlacementTrial {
             beginMoveWithin(
                     voters.stream().filter(host -> zoneOf(host).equals(zone)).toList());
             cutPower(zone);
-            // A leader without a majority steps down meanwhile.
+            // Wait long enough for any leader that has lost its majority to step down.
             processes.run(STILL_TIME);
             for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
                 if (Objects.equals(replicaCounts.get(group.name().split("/", -1)[0]), USUAL_REPLICAS)) {

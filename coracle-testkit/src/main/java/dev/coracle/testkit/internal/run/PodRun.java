@@ -22,18 +22,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
- * Runs one seed with the pods of a {@link StatefulSet}, which start in any order and lose volumes. No acknowledged write may be
- * lost, and the cluster must become whole by itself. A reckless run loses any number of volumes, after which the pods may wait
- * for ever but must not found a second cluster.
+ * Simulates the pods of a {@link StatefulSet} for one seed. The pods start in any order and lose volumes. No
+ * acknowledged write may be lost, and the cluster must recover automatically. A "reckless" run may lose any number of
+ * volumes; the pods may then wait forever, but must not bootstrap a second cluster.
  */
 public final class PodRun implements SeedRun {
     private static final int WRITES = 100;
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(150);
 
-    /** Long enough for empty founders to found a cluster several times over. */
+    /** A wait that is long enough for initial members with empty volumes to bootstrap a cluster several times over. */
     private static final Duration TEMPTATION = Timing.REQUEST_TIMEOUT.multipliedBy(8);
 
-    /** The set of the numbers that were written. */
+    /** A state machine that stores the set of numbers written to it. */
     private static final class Numbers implements StateMachine<Integer, Integer> {
         private BitSet written = new BitSet();
 
@@ -94,7 +94,7 @@ public final class PodRun implements SeedRun {
     @Override
     public SeedReport run() {
         faults.begin();
-        // Two more pods come at once, later, or never.
+        // Add two more pods immediately, later, or never.
         int growsAt = random.nextBoolean() ? random.nextInt(2 * WRITES) : 0;
         for (int number = 0; number < WRITES; number++) {
             if (number == growsAt) {
@@ -107,7 +107,8 @@ public final class PodRun implements SeedRun {
         if (processes.runUntil(pods::isWhole, reckless ? TEMPTATION : Timing.RECOVERY_LIMIT) || !reckless) {
             requireAllWrites();
             if (losesVolumes && processes.hosts() > founders && random.nextBoolean()) {
-                // Only the later pods remain, whose calls must keep the founders from starting again.
+                // Wipe all initial members. The calls from the remaining pods must keep them from bootstrapping a new
+                // cluster.
                 IntStream.range(0, founders).forEach(pods::loseVolume);
                 processes.run(TEMPTATION);
             }
@@ -154,7 +155,10 @@ public final class PodRun implements SeedRun {
         }
     }
 
-    /** Removes the numbers that a linearizable read finds on a pod. Returns false if the cluster is not ready for that. */
+    /**
+     * Reads the state on a pod linearizably, and removes the numbers found there from {@code numbers}. Returns false if
+     * the cluster is not ready for the read.
+     */
     private boolean subtractState(int host, BitSet numbers) {
         Raft<Integer, Integer, StateMachine<Integer, Integer>> raft = cluster.member(host);
         if (raft == null || !pods.isWhole()) {

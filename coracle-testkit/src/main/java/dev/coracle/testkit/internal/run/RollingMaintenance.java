@@ -26,8 +26,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
- * Restarts hosts or replaces their volumes one after the other, as the manual says. Unlike the {@link Operator}, it decides only
- * by what a real operator knows: readiness, reports and {@code canStop}. What the simulation knows serves to check each decision.
+ * Restarts hosts or replaces their volumes one at a time, following the documented procedure. Unlike the
+ * {@link Operator}, this class decides only from what a real operator can see: readiness, reports and {@code canStop}.
+ * The simulation's internal state is used only to check each decision.
  */
 final class RollingMaintenance {
     private static final Duration PAUSE = Duration.ofMillis(100);
@@ -39,7 +40,7 @@ final class RollingMaintenance {
     private final RemoteClient<HostClient> remote;
     private final SplittableRandom random;
 
-    /** The groups that must keep their majority, each with its commit index at the beginning. */
+    /** The groups that must keep their majority, each with its commit index at the start of the maintenance. */
     private final Map<HostedGroup<?, ?>, Long> working = new LinkedHashMap<>();
 
     /** The hosts that have been stopped. */
@@ -54,10 +55,11 @@ final class RollingMaintenance {
         this.random = random;
     }
 
-    /** Begins with a healthy cluster, and leaves its repair to the caller. */
+    /** Performs the maintenance. The cluster must be healthy beforehand, and the caller must repair it afterward. */
     void run() {
         List<Integer> voters = operator.voters();
-        // A damaged file or a command that throws would stop a replica after its restart, which no answer can foresee.
+        // Skip the maintenance if a damaged file or a throwing command would stop a replica after its restart. No
+        // status check can predict that.
         if (voters.size() < 3
                 || !voters.stream().allMatch(operator::hasIntactDisk)
                 || cluster.hostedGroups().stream()
@@ -74,7 +76,8 @@ final class RollingMaintenance {
         boolean replaces = random.nextBoolean();
         int first = random.nextInt(voters.size());
         for (int i = 0; i < MAX_HOSTS; i++) {
-            // A second new volume would rightly be refused, since the stopped group cannot copy its log.
+            // If a group is stopped, replace only one volume. A second replacement would correctly be refused, because
+            // the stopped group cannot replicate its log.
             maintain(voters.get((first + i) % voters.size()), replaces && (i == 0 || !besideStoppedGroup));
         }
         voters.forEach(this::awaitReady);
@@ -138,7 +141,7 @@ final class RollingMaintenance {
             }
         }
         if (random.nextBoolean()) {
-            // This stands for a large state, with which the replica is still busy when the host's start has returned.
+            // Simulate a large state, which the replica is still loading after the host's start has returned.
             processes.host(host).stallGroup(anyGroup().name());
             processes.after(
                     Timing.REQUEST_TIMEOUT.multipliedBy(random.nextInt(1, 10)),
@@ -160,7 +163,9 @@ final class RollingMaintenance {
         });
     }
 
-    /** Polls. A start that has failed is repeated, as by a supervisor. */
+    /**
+     * Polls until a condition holds. Meanwhile restarts any host whose start has failed, as a process supervisor would.
+     */
     private void await(String otherwise, BooleanSupplier condition) {
         Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
         while (!condition.getAsBoolean()) {

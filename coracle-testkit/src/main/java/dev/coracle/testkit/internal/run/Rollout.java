@@ -20,8 +20,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Evicts pods or replaces their volumes as Kubernetes does: each as soon as all pods are ready, and without any other question.
- * What the simulation knows serves to check each step.
+ * Simulates a Kubernetes rollout that evicts pods or replaces their volumes. Each step starts as soon as all pods are
+ * ready, with no other check. The simulation's internal state is used only to verify that each step is safe.
  */
 final class Rollout {
 
@@ -34,7 +34,7 @@ final class Rollout {
     private final Operator operator;
     private final SplittableRandom random;
 
-    /** The groups that must keep their majority, each with its commit index at the beginning. */
+    /** The groups that must keep their majority, each with its commit index at the start of the rollout. */
     private final Map<RaftGroup<?, ?>, Long> groups = new LinkedHashMap<>();
 
     Rollout(Deployment<?, ?> cluster, RunSteps steps, SplittableRandom random) {
@@ -45,18 +45,19 @@ final class Rollout {
         this.random = random;
     }
 
-    /** Whether a seed should end with a rollout. */
+    /** Checks whether the run with this seed should end with a rollout. */
     static boolean isPartOf(long seed, Set<Fault> allowed) {
         return seed % 7 == 6 && allowed.contains(Fault.EMPTY_DISK);
     }
 
-    /** Lets the cluster become healthy before and after. */
+    /** Runs the rollout. Waits for the cluster to become healthy before and afterward. */
     void run() {
         steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
         List<Integer> pods = operator.voters();
         List<RaftGroup<?, ?>> all = new ArrayList<>(cluster.hostedGroups());
         all.add(cluster);
-        // A damaged file or a command that throws would stop a replica after its restart, which no probe can foresee.
+        // Skip the rollout if a damaged file or a throwing command would stop a replica after its restart. No readiness
+        // probe can predict that.
         if (pods.size() < 3
                 || !pods.stream().allMatch(operator::hasIntactDisk)
                 || all.stream().anyMatch(group -> !group.skips().isEmpty())) {
@@ -88,7 +89,7 @@ final class Rollout {
         }
 
         if (!hosted.isEmpty() && (newVolume || random.nextBoolean())) {
-            // This stands for a large state.
+            // Simulate a replica with a large state, which takes long to load.
             processes
                     .host(pod)
                     .stallGroup(hosted.get(random.nextInt(hosted.size())).name());
@@ -110,7 +111,7 @@ final class Rollout {
             processes.run(PROBE_INTERVAL);
             pods.stream().filter(pod -> !processes.isUp(pod)).forEach(operator::start);
         }
-        // Any of them may be the next.
+        // Kubernetes may evict any pod next, so every group must keep its majority without any single pod.
         pods.forEach(pod -> groups.forEach((group, commit) -> MajorityWatch.requireWithout(pod, group, commit)));
     }
 

@@ -17,8 +17,9 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Runs one seed on {@link TightHosts}. An operator moves replicas and cancels moves while hosts fail. Then a roomy host is drained or
- * lost, and each group must have its copies again once another has joined.
+ * Simulates hosts with little free capacity ({@link TightHosts}) for one seed. An operator moves replicas and cancels
+ * moves while hosts fail. Then a large host is drained or lost, and every group must regain all its replicas once
+ * another host has joined.
  */
 public final class RoomRun implements SeedRun {
     private static final int ROUNDS = 10;

@@ -142,7 +142,7 @@ final class RunSteps {
         return report(seed, faults, operations, done);
     }
 
-    /** The same for clients that keep no history. */
+    /** Builds the report for a run whose clients record no history of operations. */
     SeedReport report(long seed, Map<Fault, Integer> faults, int operations, int done) {
         return new SeedReport(
                 seed,

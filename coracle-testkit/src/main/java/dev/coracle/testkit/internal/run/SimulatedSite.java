@@ -34,7 +34,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Simulated machines, with a supervisor that restarts hosts, and with the faults that lose no synced data. */
+/**
+ * A {@link Site} of simulated machines. It restarts crashed hosts as a process supervisor would, and injects only
+ * faults that lose no synced data.
+ */
 final class SimulatedSite implements Site {
     private static final List<Fault> FAULTS = List.of(
             Fault.POWER,
@@ -84,7 +87,7 @@ final class SimulatedSite implements Site {
         faults = FAULTS.stream()
                 .filter(fault -> random.nextBoolean() && options.faults().contains(fault))
                 .toList();
-        // A host can only be drained if three others remain.
+        // Use at least four hosts, because a host can be drained only if three others remain.
         while (processes.hosts() < Math.max(4, options.hosts())) {
             Host host = processes.host(processes.addHost());
             host.synchronizeCalendar();

@@ -16,8 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
- * Lets the name of one member of a healthy group lead to another. That one must not answer in its place, and a third member
- * must reach the leader again soon after the name is right, although its connection has outlasted the stale name.
+ * Simulates a stale DNS entry, in which the name of one member of a healthy group resolves to another member. The wrong
+ * member must not respond in its place. Soon after the name is corrected, a third member must reach the leader again,
+ * even though its connection to the wrong address is still open.
  */
 final class StaleNameTrial {
     private static final Duration STEP = Duration.ofNanos(Timing.ELECTION_NANOS);

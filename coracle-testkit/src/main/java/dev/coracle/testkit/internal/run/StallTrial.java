@@ -27,13 +27,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * Makes the disk of a follower hang or fill for good, and checks that the process of that member still gets its turn and its
- * events, and learns that it was freed ({@link Invariant#STALLED_MEMBER_BLOCKS_NOBODY}). Its renewals succeed all the while.
+ * Permanently hangs or fills a follower's disk, and checks that the follower's process can still use the store
+ * ({@link Invariant#STALLED_MEMBER_BLOCKS_NOBODY}). The process must acquire a lock that it waits for, receive watch
+ * events, and learn that its lock was forcibly released. Its lease renewals succeed throughout.
  */
 final class StallTrial {
     private static final Duration TTL = Duration.ofSeconds(2);
 
-    /** Enough to notice that the member is behind, and for a check of the holds. */
+    /**
+     * The time limit for the trial's calls. It lets a process notice that its member lags behind, and then check the
+     * locks that it holds.
+     */
     private static final Duration LIMIT = TTL.multipliedBy(2);
 
     private final StoreCluster stores;
@@ -52,7 +56,10 @@ final class StallTrial {
         users = new TrialUsers(stores, operator, TTL, Invariant.STALLED_MEMBER_BLOCKS_NOBODY);
     }
 
-    /** Does nothing unless a follower can be spared, and {@code allowed} has a fault that stalls a disk. */
+    /**
+     * Runs the trial. Does nothing unless the cluster can spare a follower and {@code allowed} contains a fault that
+     * stalls a disk.
+     */
     void run(Set<Fault> allowed) {
         List<Fault> faults = Stream.of(Fault.HANGING_DISK, Fault.FULL_DISK)
                 .filter(allowed::contains)
@@ -77,7 +84,7 @@ final class StallTrial {
         stall(processes.host(follower.getAsInt()), faults.get(random.nextInt(faults.size())));
         World.Threads threads = healthy.process().world().threads();
         users.start(healthy, "writes", store -> {
-            // More than the rest of a segment, which a full disk may still hold.
+            // Write more than fits in the current log segment, which even a full disk may still have space for.
             threads.await(store.keys().put(Op.put("filler", "x".repeat(40_000))));
             threads.await(store.locks().free("freed", held.get(1).token()));
             threads.await(store.keys().put(Op.put("watched", "")));

@@ -314,7 +314,7 @@ public final class StoreRun implements SeedRun {
      * Client processes keep running during the restore, even those that hold locks granted by the lost cluster.
      */
     private void loseCluster() {
-        // After an earlier restore, small revisions are refused or unsafe.
+        // Use small revision numbers only in the first restore. After an earlier restore they are refused or unsafe.
         boolean small = !restored && seed % 2 == 0;
         restored = true;
         StoreRevisions revisions = small ? StoreRevisions.SMALL : StoreRevisions.LARGE;

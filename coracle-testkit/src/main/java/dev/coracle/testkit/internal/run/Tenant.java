@@ -19,12 +19,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The machine of a group that is created at run time. Its state is a set of marks, and each result says which group has given it. */
+/**
+ * The state machine of a group that is created at run time. Its state is a set of unique strings called marks, and each
+ * result identifies the group that produced it.
+ */
 final class Tenant implements ActiveStateMachine<String, String>, QueryableStateMachine<String, String> {
-    /** The number of replicas of each type; 0 for one on every host. */
+    /** The replication factor of each group type. 0 means a replica on every host. */
     static final Map<String, Integer> TYPES = new TreeMap<>(Map.of("wide", 0, "small", 1, "tenant", 3));
 
-    /** A result, taken apart. */
+    /** A parsed result of this state machine. */
     record Answer(long group, long cluster, Set<String> marks) {
         static Answer of(String result) {
             List<String> words = List.of(result.split(" ", -1));
@@ -52,7 +55,7 @@ final class Tenant implements ActiveStateMachine<String, String>, QueryableState
         return replicas == 0 ? type : type.replicas(replicas);
     }
 
-    /** The type of a group: its name, if that is a type's. */
+    /** Returns the type name for a group: the group's own name if a type has that name, and otherwise "tenant". */
     static String typeOf(String group) {
         return TYPES.containsKey(group) ? group : "tenant";
     }
@@ -62,7 +65,10 @@ final class Tenant implements ActiveStateMachine<String, String>, QueryableState
         ledger.onStart(started);
     }
 
-    /** A command is a mark, or "send", a recipient and a mark. */
+    /**
+     * Applies a command. A command is either a mark to store, or {@code send RECIPIENT MARK}, which sends the mark to
+     * another group.
+     */
     @Override
     public String apply(String command, Effects<String> effects) {
         String[] words = command.split(" ", -1);

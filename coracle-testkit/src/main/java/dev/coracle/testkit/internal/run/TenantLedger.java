@@ -14,23 +14,26 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Records what the {@link Tenant}s have acknowledged and applied, and checks it. A cluster id stands for one life of a group. */
+/**
+ * Records the commands that the {@link Tenant} groups have acknowledged and applied, and checks them. Each incarnation
+ * of a group is identified by its cluster ID.
+ */
 final class TenantLedger {
     private final ViolationSink violations;
 
-    /** The first replica that has started with each cluster id, in that order. */
+    /** The first replica that started with each cluster ID, in the order of their starts. */
     private final Map<Long, World.Replica> lives = new LinkedHashMap<>();
 
-    /** The cluster ids that must acknowledge no further command. */
+    /** The cluster IDs of the group incarnations that have ended, and so must not acknowledge any more commands. */
     private final Set<Long> ended = new HashSet<>();
 
-    /** By cluster id. */
+    /** The marks that each group incarnation has acknowledged, by cluster ID. */
     private final Map<Long, Set<String>> acknowledged = new HashMap<>();
 
-    /** The id of the group that has applied each mark first. */
+    /** For each mark, the ID of the first group that applied it. */
     private final Map<String, Long> appliers = new HashMap<>();
 
-    /** The key of each member of each group. */
+    /** The storage key of each replica, by group and member ID. */
     private final Map<List<Long>, Long> keys = new HashMap<>();
 
     private final Set<List<Long>> broken = new HashSet<>();
@@ -58,7 +61,7 @@ final class TenantLedger {
         return lives.values().stream().filter(life -> life.group().equals(name));
     }
 
-    /** The cluster ids that a name has had so far. */
+    /** Returns the cluster IDs of all groups that have had this name so far. */
     List<Long> clustersOf(String name) {
         return livesOf(name).map(World.Replica::clusterId).toList();
     }
@@ -67,7 +70,7 @@ final class TenantLedger {
         ended.addAll(clusters);
     }
 
-    /** Lets a replica fail whenever it reads a snapshot. */
+    /** Makes a replica fail whenever it reads a snapshot. */
     void breakReplica(long cluster, long member) {
         broken.add(List.of(cluster, member));
     }
@@ -88,7 +91,7 @@ final class TenantLedger {
         return appliers.containsKey(mark);
     }
 
-    /** Called before a command. Returns the check of its result. */
+    /** Returns a callback that checks the result of a command. Call this method before sending the command. */
     Consumer<Tenant.Answer> beforeCommand(String mark) {
         Set<Long> endedBefore = Set.copyOf(ended);
         return answer -> {
@@ -105,14 +108,14 @@ final class TenantLedger {
         acknowledged.computeIfAbsent(cluster, absent -> new HashSet<>()).addAll(marks);
     }
 
-    /** All that has been acknowledged under a name. */
+    /** Returns all marks that any group with this name has acknowledged. */
     Set<String> marksOf(String name) {
         return livesOf(name)
                 .flatMap(life -> acknowledged.getOrDefault(life.clusterId(), Set.of()).stream())
                 .collect(Collectors.toSet());
     }
 
-    /** Called before a query. Returns the check of its result. */
+    /** Returns a callback that checks the result of a query. Call this method before sending the query. */
     Consumer<Tenant.Answer> beforeQuery() {
         Map<Long, Set<String>> before = new HashMap<>();
         acknowledged.forEach((cluster, marks) -> before.put(cluster, new TreeSet<>(marks)));

@@ -40,19 +40,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates, uses, deletes, repairs, recovers and restores {@link Tenant}s during the faults of a {@link PlacementTrial}. Afterwards it
- * reads them all, and deletes them, so that the trial can check that nothing is left.
+ * Creates, uses, deletes, repairs, recovers and restores {@link Tenant} groups during the faults of a
+ * {@link PlacementTrial}. Afterward it reads and deletes all of them, so that the placement trial can check that
+ * nothing is left behind.
  */
 final class TenantTrial {
-    /** The names that are used again and again. They get the messages. */
+    /** The names of the groups that are repeatedly deleted and recreated. These groups receive the messages. */
     private static final List<String> REUSED = List.copyOf(Tenant.TYPES.keySet());
 
-    /** Sends the messages, and is the source of the backups. */
+    /** The name of the group that sends the messages and that is backed up. */
     private static final String HUB = "hub";
 
     private static final String COPY = "copy";
 
-    /** Its replicas are broken, and repaired or recovered. */
+    /** The name of the group whose replicas are deliberately broken, and then repaired or recovered. */
     private static final String FRAGILE = "fragile";
 
     static final List<String> NAMES =
@@ -76,7 +77,10 @@ final class TenantTrial {
 
     private boolean over;
 
-    /** Whether a disk was damaged or a host removed. The operator guards only the majorities of the declared groups. */
+    /**
+     * Whether a disk was damaged or a host was removed. A tenant may then have lost its majority, because the operator
+     * protects only the majorities of declared groups.
+     */
     private boolean mayHaveLostMajorities;
 
     TenantTrial(
@@ -92,7 +96,8 @@ final class TenantTrial {
         this.ledger = ledger;
         this.random = random;
         cluster.setAtCreatedGroup((host, replica, machine) -> {
-            // Returns are timers, which follow the calendar of whoever leads.
+            // Synchronize the wall clocks: returned messages are delivered by timers, which use the current leader's
+            // clock.
             processes.host(host).synchronizeCalendar();
             ((Tenant) machine).onStart(replica);
         });
@@ -144,7 +149,7 @@ final class TenantTrial {
         CompletableFuture<?> created = random.nextBoolean() && started.equals(cluster.host(host))
                 ? cluster.call(host, "RaftHost.create/2", () -> started.create(name, type))
                 : call("create/2", client -> client.create(name, type));
-        // A host that is cut off may still run the predecessor.
+        // Write through every host, because a partitioned host may still run the previous group with this name.
         onSuccess(created, done -> IntStream.range(0, processes.hosts()).forEach(each -> put(handle(each, name))));
     }
 
@@ -152,7 +157,10 @@ final class TenantTrial {
         return Tenant.type(Tenant.typeOf(name), ledger);
     }
 
-    /** A client on a host, or the remote one; often one from earlier. Null if the host does not run, or knows no such group. */
+    /**
+     * Returns a client of a group, which runs on the host or remotely and is often reused. Returns null if the host is
+     * not running or does not know the group.
+     */
     private @Nullable Handle handle(int host, String name) {
         boolean isRemote = random.nextInt(4) == 0;
         String place = (isRemote ? "remote" : host) + " " + name;
@@ -208,7 +216,10 @@ final class TenantTrial {
         return result;
     }
 
-    /** Restores a backup of the hub as its copy, which must then have all that the hub had acknowledged. */
+    /**
+     * Restores a backup of the group {@code HUB} under the name {@code COPY}. The copy must contain everything that the
+     * original had acknowledged.
+     */
     private void restore() {
         if (restoring) {
             return;
@@ -230,7 +241,8 @@ final class TenantTrial {
             List<Long> added = ledger.clustersOf(COPY).stream()
                     .filter(id -> !earlier.contains(id))
                     .toList();
-            // A creation, or an earlier restore, may have taken effect meanwhile.
+            // Check only if exactly one new group appeared. A concurrent creation or an earlier restore may also have
+            // taken effect.
             if (added.size() == 1) {
                 ledger.require(added.get(0), expected);
             }
@@ -240,7 +252,7 @@ final class TenantTrial {
         });
     }
 
-    /** Makes one or two replicas fail at their files, and then repairs one or recovers their group. */
+    /** Makes one or two replicas fail when they read their files, and then repairs a replica or recovers the group. */
     private void breakReplicas() {
         int left = 1 + random.nextInt(2);
         for (int host = 0; host < processes.hosts() && left > 0; host++) {
@@ -263,7 +275,7 @@ final class TenantTrial {
         }
     }
 
-    /** Does for a host's stopped tenants what an operator would. */
+    /** Handles a host's stopped tenant replicas as an operator would. */
     private void tend(int host) {
         RaftHost started = cluster.host(host);
         if (started == null) {
@@ -323,7 +335,8 @@ final class TenantTrial {
     private <T extends @Nullable Object> CompletableFuture<T> call(
             String name, Function<HostClient, CompletableFuture<T>> request) {
         if (over || random.nextInt(8) == 0) {
-            // The only host that it knows may have gone for good.
+            // Replace a client that has never had a response, because the only host that it knows may be permanently
+            // gone.
             remote.discardIfUnanswered();
         }
         HostClient client = remote.get();
@@ -344,7 +357,7 @@ final class TenantTrial {
                 .noneMatch(name -> name.matches(".*\\.(restore/1|create/2|delete/1|recover/1)")));
 
         for (String name : REUSED) {
-            // The deletion may return messages that the group has applied, so this comes first.
+            // Check before deleting, because the deletion may return messages that the group has already applied.
             read(name).ifPresent(this::requireNoneReturned);
             delete(name);
         }
@@ -365,7 +378,10 @@ final class TenantTrial {
         }
     }
 
-    /** A deletion first waits for the group's effects, and few random partitions last that long. */
+    /**
+     * Deletes and recreates a group while a host is partitioned. Random faults rarely cause this, because a deletion
+     * first waits for the group's effects and few partitions last that long.
+     */
     private void replaceWhileCutOff(String name) {
         processes.note("creating " + name + ": "
                 + outcome(call("create/2", client -> client.create(name, typeOf(name)))));
@@ -398,9 +414,10 @@ final class TenantTrial {
                 returned + " were returned, and a group that was not deleted has them");
     }
 
-    /** Empty if there is no such group, or it may have lost its majority. */
+    /** Reads a group's state. Returns empty if the group does not exist or may have lost its majority. */
     private Optional<Tenant.Answer> read(String name) {
-        // Its last sound replica may have been broken, and the seed of a restore that has failed may be gone.
+        // Two groups need not respond. FRAGILE's last healthy replica may have been broken, and COPY's restored log may
+        // be gone after a failed restore.
         boolean mustAnswer = !name.equals(FRAGILE) && !name.equals(COPY);
         List<CompletableFuture<String>> tries = new ArrayList<>();
         boolean ended = await(() -> {
@@ -433,7 +450,10 @@ final class TenantTrial {
                 : "no answer";
     }
 
-    /** Lets the operator mend the cluster until a condition holds, or it is too late. */
+    /**
+     * Lets the operator repair the cluster until a condition holds or the recovery time limit passes. Returns whether
+     * the condition holds.
+     */
     private boolean await(BooleanSupplier condition) {
         Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
         while (!condition.getAsBoolean()) {

@@ -27,28 +27,33 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Three roomy hosts with groups of unequal sizes, and further hosts with little room. Checks what arrives on those. Sizes are in KiB. */
+/**
+ * A cluster of three large hosts that run groups of different sizes, plus additional hosts with little free heap and
+ * disk space. Checks that the replicas moved to the small hosts fit there. All sizes are in KiB.
+ */
 final class TightHosts implements AutoCloseable {
     static final long AMPLE = 16 << 10;
 
     /**
-     * One group.
+     * The size of one group.
      *
-     * @param size that of its snapshot
-     * @param factor how many times as much it takes of a heap, which no host can know
+     * @param size the size of the group's snapshot
+     * @param factor the ratio of the group's heap usage to its snapshot size, which the hosts cannot know
      */
     record Load(String name, int size, int factor) {}
 
-    /** What replicas may take of a host's heap together, and of its disk each. */
+    /**
+     * A host's capacity: the heap that all its replicas may use together, and the disk space that each replica may use.
+     */
     record Room(long heap, long disk) {}
 
     private static final Heap HEAP = new Heap(100 << 20, true, 0);
     private static final long DISK_RESERVE_BYTES = 192 << 20;
 
-    /** What replicas may load between two looks at the heap. */
+    /** The tolerance of the heap check: how many KiB replicas may load between two measurements of the heap. */
     private static final int HEAP_SLACK = 32;
 
-    /** What a disk may free before its capacity is adjusted. */
+    /** The tolerance of the disk check: how many KiB a disk may free before its capacity is next adjusted. */
     private static final int DISK_SLACK = 128;
 
     private final Processes processes;
@@ -56,7 +61,7 @@ final class TightHosts implements AutoCloseable {
     private final List<Load> loads;
     private final Map<Integer, Room> rooms = new TreeMap<>();
 
-    /** The last machine of each group in the process on each host. */
+    /** For each host, the latest state machine of each group in its current process. */
     private final Map<Integer, Map<Load, Ballast>> machines = new HashMap<>();
 
     private final RunSteps steps;
@@ -89,7 +94,7 @@ final class TightHosts implements AutoCloseable {
                 .replicas(3);
     }
 
-    /** Waits for the first hosts, and gives the groups their sizes and their snapshots. */
+    /** Waits for the initial hosts to start, grows each group to its size, and takes a snapshot of each replica. */
     void fill() {
         until("the first hosts do not vote", () -> steps.operator().voters().size() == 3);
         recover();
@@ -104,7 +109,7 @@ final class TightHosts implements AutoCloseable {
         adjustDisks();
     }
 
-    /** Starts a further host, and returns its number when it votes. */
+    /** Starts an additional host with the given capacity, waits until it is a voter, and returns its number. */
     int join(Room room) {
         int host = processes.addHost();
         rooms.put(host, room);
@@ -128,7 +133,7 @@ final class TightHosts implements AutoCloseable {
         processes.after(Timing.TICK.dividedBy(2), this::adjustDisks);
     }
 
-    /** What the replicas that run on a host take of its heap. */
+    /** Returns the heap usage, in KiB, of the replicas that run on a host. */
     long used(int host) {
         return machines.getOrDefault(host, Map.of()).entrySet().stream()
                 .filter(entry -> cluster.host(host) == null
@@ -139,7 +144,7 @@ final class TightHosts implements AutoCloseable {
     }
 
     private void onStart(int host, Load load, Ballast machine) {
-        // The replicas of a host that starts were placed earlier.
+        // Check only replicas that arrive on a running host. Those that start with the host were placed earlier.
         boolean arrives = cluster.host(host) != null;
         Room room = roomOf(host);
         if (arrives && (load.size() > room.heap() + 1 || load.size() > room.disk() + DISK_SLACK)) {
@@ -171,7 +176,10 @@ final class TightHosts implements AutoCloseable {
         return call.join();
     }
 
-    /** Polls a condition, which may itself let time pass. */
+    /**
+     * Polls until a condition holds, or throws a violation after the recovery time limit. The condition may itself
+     * advance the simulated time.
+     */
     void until(String otherwise, BooleanSupplier condition) {
         Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
         while (!condition.getAsBoolean()) {
@@ -182,7 +190,7 @@ final class TightHosts implements AutoCloseable {
         }
     }
 
-    /** Ends a host for good, and removes it. */
+    /** Crashes a host permanently, and removes it from the cluster. */
     void lose(int host) {
         long id = cluster.id(host);
         processes.crash(host);

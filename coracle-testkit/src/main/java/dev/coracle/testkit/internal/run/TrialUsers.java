@@ -13,7 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 
-/** The processes that use the store in a trial, and their tasks. Their request timeout is so long that none passes by retrying. */
+/**
+ * The client processes that use the store during a trial, and their tasks. Their request timeout is so long that no
+ * task can pass the trial by timing out and retrying.
+ */
 final class TrialUsers {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
@@ -32,7 +35,11 @@ final class TrialUsers {
     /** Descriptions of the tasks that have started and not yet finished. */
     private final List<String> pending = new ArrayList<>();
 
-    /** @param onFailure is violated if a task throws */
+    /**
+     * Creates an instance that has no client processes yet.
+     *
+     * @param onFailure the invariant to report as violated if a task throws
+     */
     TrialUsers(StoreCluster stores, Operator operator, Duration ttl, Invariant onFailure) {
         this.stores = stores;
         this.operator = operator;
@@ -41,7 +48,9 @@ final class TrialUsers {
         processes = stores.cluster().processes();
     }
 
-    /** The host of a voter that follows the leader; empty unless the cluster can do without any one voter. */
+    /**
+     * Returns the host of a voting follower. Returns empty unless the cluster can tolerate the loss of any one voter.
+     */
     static OptionalInt follower(StoreCluster stores, Operator operator) {
         NodeView view = operator.leader();
         if (view == null

@@ -12,11 +12,18 @@ import java.time.Instant;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Sets the calendar of a leader, or of the next one, a year off. The cluster must be healthy, so that a majority can outvote it. */
+/**
+ * Sets the wall clock of the current or the next leader wrong by a year. The cluster must be healthy, so that a
+ * majority of correct clocks can overrule the wrong one.
+ */
 record WrongClockTrial(EffectsShape shape, EffectsLoad load, Receiver receiver) {
     private static final Duration ERROR = Duration.ofDays(365);
 
-    /** @param meanwhile lets the load go on for a while */
+    /**
+     * Runs the trial. Does nothing if any group has fewer than three running voters.
+     *
+     * @param meanwhile runs the client load for a while
+     */
     void run(SplittableRandom random, Runnable meanwhile) {
         RaftGroup<Order, Long> group = shape.groups().get(0);
         if (shape.groups().stream().anyMatch(each -> votersOf(each).size() < 3)) {
@@ -47,7 +54,7 @@ record WrongClockTrial(EffectsShape shape, EffectsLoad load, Receiver receiver) 
         processes.host(victim).setCalendar(0);
     }
 
-    /** The hosts of the voters that run. */
+    /** Returns the hosts of the group's running voters. */
     private static List<Integer> votersOf(RaftGroup<Order, Long> group) {
         return group.leader() < 0
                 ? List.of()

@@ -20,11 +20,11 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 
 /**
- * The operations of an operator, who lists the locks of {@link LockOperations} and frees locks. Freeing breaks mutual exclusion
- * on purpose, so it uses locks of its own.
+ * Simulates an operator who lists the locks of {@link LockOperations} and forcibly releases locks. A forced release
+ * deliberately breaks mutual exclusion, so it is tested on separate locks.
  */
 final class DirectoryOperations {
-    /** A call of the directory makes several requests, one after the other. */
+    /** The time limit of a lock directory call, in request timeouts. Such a call makes several requests in sequence. */
     private static final int TIMEOUTS = 20;
 
     private final UserContext context;
@@ -100,7 +100,7 @@ final class DirectoryOperations {
         }
     }
 
-    /** Frees a lock as etcd's clients make it, and revokes its lease. */
+    /** Creates a lock the way an etcd client does, forcibly releases it, and revokes its lease. */
     private void freeForeign(User user, String name) throws InterruptedException {
         long lease = user.join("Keys.grant/1", user.keys().grant(rules.ttl())).id();
         Op.Put put = Op.put(name + "/" + Long.toHexString(lease), "").withLease(lease);
@@ -129,8 +129,8 @@ final class DirectoryOperations {
     }
 
     /**
-     * Checks that a freed hold ends while its process is connected, which quick answers to reads show. It has half the TTL, and
-     * a quarter more since the clocks drift and one of the holder's own reads may be lost.
+     * Checks that the holder of a forcibly released lock notices the loss in time, as long as fast reads show that its
+     * process is connected. The limit is half the TTL, plus a quarter for clock drift and one lost read.
      */
     private void awaitLoss(User user, Hold hold, SplittableRandom random) throws InterruptedException {
         Duration ttl = rules.ttl();
@@ -150,7 +150,7 @@ final class DirectoryOperations {
         }
     }
 
-    /** Returns why the hold was lost; empty if it was not. */
+    /** Closes a hold, and returns the reason why the hold had been lost, or the empty string if it had not. */
     private static String close(User user, Hold hold) throws InterruptedException {
         return user.call("Hold.close/0", User.UNLIMITED, () -> {
             try {

@@ -108,8 +108,8 @@ final class Holds {
     }
 
     /**
-     * Begins to check a new hold against its key and its lease. Returns the other holds of its structure that are valid
-     * at the same time, without those that a fault has exempted from the rules.
+     * Starts checking a newly acquired hold against its key and its lease. Returns the other currently valid holds on
+     * the same lock or semaphore, except those that a fault has exempted from the checks.
      */
     List<AcquiredHold> track(AcquiredHold held) {
         context.note(held + " is acquired");
@@ -130,7 +130,9 @@ final class Holds {
         return others;
     }
 
-    /** Tells whether tokens may have fallen, because a cluster was restored with a calendar that had gone back. */
+    /**
+     * Checks whether fencing tokens may have decreased, because a cluster was restored while its wall clock was behind.
+     */
     boolean hasCalendarGoneBack() {
         return calendarWentBack;
     }

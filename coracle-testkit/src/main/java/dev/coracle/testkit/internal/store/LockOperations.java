@@ -303,7 +303,7 @@ final class LockOperations {
         }
     }
 
-    /** Releases a hold, and checks that the call throws exactly if the hold was lost. */
+    /** Releases a hold, and checks that the call throws if, and only if, the hold had been lost. */
     static void release(UserContext context, Users.Rules rules, Holds.AcquiredHold held, String call, Runnable release)
             throws InterruptedException {
         User user = held.user();
@@ -332,7 +332,10 @@ final class LockOperations {
         }
     }
 
-    /** Whether the release of a valid hold may find that its key is gone, and so report a loss. */
+    /**
+     * Checks whether releasing a valid hold may legitimately find its key missing, and therefore report the hold as
+     * lost.
+     */
     static boolean mayLackKey(Users.Rules rules, User user) {
         return rules.breaksLeases() || user.generation.isOver;
     }

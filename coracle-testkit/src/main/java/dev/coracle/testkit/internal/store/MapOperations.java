@@ -177,7 +177,12 @@ final class MapOperations {
         record(history, user, name, async, input, call);
     }
 
-    /** @param name the blocking method; with {@code async}, the call uses its counterpart that returns a future */
+    /**
+     * Makes a call, and records its invocation and outcome in a history for the linearizability check.
+     *
+     * @param name the name of the blocking method; if {@code async} is true, the call uses the variant that returns a
+     *     future
+     */
     private <I, O> void record(History<I, O> into, User user, String name, boolean async, I input, User.Call<O> call)
             throws InterruptedException {
         int operation = into.invoke(user.toString(), input, context.nowNanos());

@@ -11,7 +11,7 @@ final class SharedHolds {
     private final UserContext context;
     private final Holds holds;
 
-    /** For each structure, the highest token of all holds so far. */
+    /** For each read-write lock or semaphore, the highest fencing token of all holds so far. */
     private final Map<String, Long> highest = new HashMap<>();
 
     /** For each read-write lock, the highest token of all writers so far. */
@@ -22,7 +22,9 @@ final class SharedHolds {
         this.holds = holds;
     }
 
-    /** Returns the token that every hold of a structure must exceed if it is asked for from now on. */
+    /**
+     * Returns the fencing token that must be exceeded by every hold requested from now on for this lock or semaphore.
+     */
     long floor(String structure) {
         return highest.getOrDefault(structure, 0L);
     }
@@ -33,7 +35,8 @@ final class SharedHolds {
                 context.violated(Invariant.WRITERS_ARE_ALONE, held + " and " + other + " are both valid");
             }
         }
-        // No rival that came later can have been admitted while this hold is valid.
+        // While this hold is valid, no later conflicting hold can have been granted, so its token must exceed all
+        // conflicting tokens.
         long rivals = (writes(held) ? highest : highestOfWriters).getOrDefault(held.lock(), 0L);
         checkToken(held, holds.isExclusive(held) && held.isValid() ? Math.max(rivals, held.floor()) : held.floor());
         if (writes(held)) {

@@ -26,8 +26,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Performs random client operations on a read-write lock and a semaphore. It also asks for these, a lock and an
- * election with futures, several at a time, and cancels some of the futures at random moments.
+ * Performs random client operations on a read-write lock and a semaphore. It also makes several concurrent asynchronous
+ * requests for these, a lock and an election, and cancels some of the futures at random times.
  */
 final class SharingOperations {
     private static final String LOCK = "futures";
@@ -35,17 +35,18 @@ final class SharingOperations {
     private static final String SEMAPHORE = "pool";
     private static final Span SEMAPHORE_SPAN = Span.prefix(Names.SEMAPHORES + SEMAPHORE + "/");
 
-    /** The keys of all structures that these operations use. */
+    /** The key ranges of all locks and semaphores that these operations use. */
     static final List<Span> SPANS =
             List.of(Span.prefix(LOCK + "/"), Span.prefix(Names.READ_WRITE_LOCKS + READ_WRITE_LOCK), SEMAPHORE_SPAN);
 
     private static final Duration WORK = Duration.ofMillis(20);
 
     /**
-     * The two asynchronous calls of a structure.
+     * The two asynchronous ways to acquire a lock, semaphore or election: without and with a timeout.
      *
-     * @param untimedName the name of {@code untimed} for the record of calls, as {@code timedName} is that of {@code timed}
-     * @param check is told of the hold that one of the calls gives
+     * @param untimedName the method name under which calls of {@code untimed} are recorded; {@code timedName} does the
+     *     same for {@code timed}
+     * @param check receives the hold that either call acquires
      */
     private record Calls(
             String untimedName,
@@ -77,7 +78,7 @@ final class SharingOperations {
 
     // ---- blocking calls
 
-    /** Locks one half of the read-write lock. Half of the writers go on as readers. */
+    /** Acquires the read lock or the write lock. Half of the writers then downgrade to the read lock. */
     private void readOrWrite(User user, SplittableRandom random) throws InterruptedException {
         boolean writes = random.nextBoolean();
         FencedLock lock = halfOf(user, writes);
@@ -131,7 +132,10 @@ final class SharingOperations {
         }
     }
 
-    /** Accepts the refusal of a number of permits if the semaphore had keys with another number during the call. */
+    /**
+     * Rethrows a semaphore's refusal, unless it is explained by another client using a different number of permits
+     * during the call.
+     */
     private static void throwUnlessOthersDiffered(StoreException refusal, User user, int permits, int from) {
         if (refusal.kind() != StoreException.Kind.INVALID
                 || user.journal
@@ -179,7 +183,10 @@ final class SharingOperations {
         }
     }
 
-    /** Asks for a hold, may give up after a while, and otherwise uses the hold. The result ends after all that. */
+    /**
+     * Requests a hold asynchronously, and either gives up after a while or uses the hold. The returned future completes
+     * when all of this is done.
+     */
     private CompletableFuture<?> ask(User user, Calls calls, SplittableRandom random) {
         CompletableFuture<?> request;
         CompletableFuture<Optional<Hold>> answer;
@@ -195,7 +202,7 @@ final class SharingOperations {
         }
         if (random.nextInt(3) == 0) {
             boolean cancels = random.nextBoolean();
-            // Most of these meet a request that is under way.
+            // Most of these cancellations happen while the request is still in flight.
             user.process.after(Duration.ofNanos(random.nextLong(1L << (20 + random.nextInt(8)))), () -> {
                 var unused = cancels ? request.cancel(false) : request.completeExceptionally(new TimeoutException());
             });
@@ -255,7 +262,7 @@ final class SharingOperations {
                 lockCheck(user));
     }
 
-    // ---- what all share
+    // ---- shared helpers
 
     /** Deletes the key of a holder or a waiter, as any client of the store could. */
     private void deleteAnyKey(User user, SplittableRandom random) throws InterruptedException {
@@ -278,7 +285,7 @@ final class SharingOperations {
         return checkOf(user, SEMAPHORE, shared.floor(SEMAPHORE), shared::onPermit);
     }
 
-    /** Returns the check of a hold that is asked for now, when {@code floor} is the highest token so far. */
+    /** Returns a function that checks a hold requested now. {@code floor} is the highest fencing token so far. */
     private static Function<Hold, Holds.AcquiredHold> checkOf(
             User user, String name, long floor, Consumer<Holds.AcquiredHold> checker) {
         return hold -> {
@@ -300,7 +307,7 @@ final class SharingOperations {
         return user.local("Store.semaphore/2", user.store.semaphore(SEMAPHORE, permits));
     }
 
-    /** Most clients agree on two permits. */
+    /** Returns a random number of permits for the semaphore. It is usually two, so that most clients agree. */
     private static int anyPermits(SplittableRandom random) {
         return random.nextInt(5) == 0 ? 1 + 2 * random.nextInt(2) : 2;
     }

@@ -247,7 +247,7 @@ public final class Users {
         return unheldKeys(List.of(Span.prefix(LockOperations.PREFIX)));
     }
 
-    /** Returns the leftover keys of the structures whose futures clients cancel. */
+    /** Returns the leftover keys of the locks and semaphores on which clients cancel asynchronous requests. */
     public List<String> keysOfCancelled() {
         return unheldKeys(SharingOperations.SPANS);
     }

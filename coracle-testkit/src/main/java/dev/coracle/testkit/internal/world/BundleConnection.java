@@ -17,9 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated connection that carries bundles. Both of its ends run the transport's own code. Like TCP, it delivers the frames
- * of each direction in order, and loses all that follow a lost one. It can thus be cut between two bundles, and between the
- * partial replies to one.
+ * A simulated connection that carries bundles (batches of requests). Both ends run the real transport code. Like TCP,
+ * it delivers the frames of each direction in order, and drops all frames after a lost one. It can therefore break
+ * between two bundles, or between the partial replies to one bundle.
  */
 final class BundleConnection implements OutgoingCalls.Link {
     /** How long a thread takes to wake up, during which further requests can join a bundle. */
@@ -70,7 +70,7 @@ final class BundleConnection implements OutgoingCalls.Link {
         calls.allowBundles(CallPart.FRAME_BYTES);
     }
 
-    /** Whether the connection takes new requests. */
+    /** Checks whether the connection accepts new requests. */
     boolean isOpen() {
         return open;
     }
@@ -80,8 +80,9 @@ final class BundleConnection implements OutgoingCalls.Link {
     }
 
     /**
-     * Sends a request. Returns null if the connection takes no new ones. A simulated caller knows at once that the port has
-     * closed, so a test's first request after a kill is refused and retried, instead of having an unknown outcome.
+     * Sends a request, or returns null if the connection no longer accepts requests. A simulated caller notices a
+     * closed port immediately, so a test's first request after a kill is refused and retried instead of having an
+     * unknown outcome.
      */
     @Nullable
     CompletableFuture<byte[]> call(CallRequest request, Duration timeout) {
@@ -152,7 +153,7 @@ final class BundleConnection implements OutgoingCalls.Link {
         }
     }
 
-    /** The frames from one end to the other. */
+    /** One direction of the connection, which delivers frames in order. */
     private final class Direction {
         private final SimProcess sender;
         private final SimProcess receiver;
@@ -164,7 +165,7 @@ final class BundleConnection implements OutgoingCalls.Link {
             this.receiver = receiver;
         }
 
-        /** Sends a frame, which the receiver handles by {@code onArrival}. */
+        /** Sends a frame. {@code onArrival} runs in the receiver when the frame arrives. */
         void send(Runnable onArrival) {
             if (lost || sender.hasEnded()) {
                 return;
@@ -173,7 +174,8 @@ final class BundleConnection implements OutgoingCalls.Link {
             String to = receiver.host().address();
             if (wires.loses(sender, to)) {
                 lost = true;
-                // A reset tells the caller at once. Silence takes longer, and it keeps sending meanwhile.
+                // Simulate either a reset, which the caller notices immediately, or a silent loss, during which the
+                // caller keeps sending.
                 long delayNanos = wires.delay();
                 breakAfter(delayNanos % 4 == 0 ? RemoteCalls.CONNECT_NANOS : delayNanos);
                 return;

@@ -27,29 +27,35 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The port of one process. It has the links to the peers, shakes hands with them, and sends and receives the frames that carry the
- * messages of its groups. A single member has one group, and a host attaches further ones.
+ * The network endpoint of one simulated process. It manages the links to peers, performs handshakes, and sends and
+ * receives the frames that carry its groups' messages. A standalone member has one group, and a host attaches more.
  */
 final class Endpoint {
     /** The interval at which a member repeats its handshake with each peer, as if their connection had broken. */
     private static final long STREAM_NANOS = 2_000_000_000;
 
-    /** A member that has moved is refused until the peer misses it at the old address. A real link tries again this soon. */
+    /**
+     * The delay before a refused handshake is retried, as on a real link. A peer refuses a member that has moved until
+     * the peer notices that the old address is dead.
+     */
     private static final long RETRY_NANOS = 2 * Timing.ELECTION_NANOS;
 
-    /** The part of a hosted member's id that is the id of its host. */
+    /** The bit mask that extracts the host ID from a hosted member's ID. */
     static final long HOST_BITS = 0xffff_ffffL;
 
-    /** The group that a host names in its handshake. */
+    /** The group ID that a host sends in its handshake, which stands for all its groups. */
     private static final long ALL_GROUPS = -1;
 
     private static final Connection CONNECTION = new Connection(null, null);
     private static final Codec<Message> CODEC = Dialect.NATIVE.codec().messages();
 
-    /** The messages that one flush sends to the peer {@code to}, encoded, for each group. A host's frames also carry its notes. */
+    /**
+     * The encoded messages that one flush sends to the peer {@code to}, by group. A host's frames also carry
+     * {@link Note}s.
+     */
     record Frame(Endpoint from, long to, Map<Long, List<byte[]>> batches, List<Note> notes) {}
 
-    /** What one member of a group attaches to a heartbeat or its reply. */
+    /** The extra data that a group's member attaches to a heartbeat or a heartbeat response. */
     record Note(long group, long from, long to, byte[] bytes) {}
 
     private final SimulatedNetwork network;
@@ -121,7 +127,9 @@ final class Endpoint {
         closed = true;
     }
 
-    /** Returns the member of a group here if it has this id and takes messages, and otherwise null. */
+    /**
+     * Returns this process's member of a group if that member has the given ID and has started; otherwise returns null.
+     */
     @Nullable
     GroupNetwork receiver(long group, long memberId) {
         GroupNetwork found = groups.get(group);
@@ -261,7 +269,10 @@ final class Endpoint {
         });
     }
 
-    /** Returns null if the frame was damaged on its way, even if it still decodes: a real checksum would catch the damage. */
+    /**
+     * Decodes a frame's messages. Returns null if the frame was damaged in transit, even if it would still decode,
+     * because a real checksum would catch the damage.
+     */
     private @Nullable Map<Long, List<Message>> decode(Frame frame) {
         Map<Long, List<Message>> batches = new LinkedHashMap<>();
         boolean broken = network.happens(network.conditions().damaged);
@@ -364,7 +375,8 @@ final class Endpoint {
         if (refusedBy.put(to, verdict.code()) != verdict.code()) {
             Verdict refusal = verdict;
             process.after(network.delay(), () -> {
-                // On a real link, a refusal ends its connection, and only the next one can be accepted.
+                // Mark the peer as disconnected: on a real link, a refusal closes the connection, and only a new one
+                // can be accepted.
                 if (refusedBy.get(to) == refusal.code()) {
                     connected.remove(to, true);
                     binding.listener().refused(to, refusal.code(), refusal.text());

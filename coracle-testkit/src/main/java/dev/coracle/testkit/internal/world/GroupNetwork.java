@@ -16,7 +16,10 @@ import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** One group's use of its process's {@link Endpoint}. Only the root group, which has bound the port, controls the links. */
+/**
+ * One group's view of the network, which shares the {@link Endpoint} of its process. Only the root group, which bound
+ * the port, controls the links to peers.
+ */
 final class GroupNetwork implements Network {
     private static final int MAX_OFFERS = 200;
     private static final long RETRY_NANOS = 1_000_000;
@@ -35,7 +38,7 @@ final class GroupNetwork implements Network {
     private final Transport transport = new GroupTransport();
     private final List<SnapshotTransfer> incoming = new ArrayList<>();
 
-    /** For each peer, the member there with which this one has last exchanged a message. */
+    /** For each peer process, the ID of its member that most recently exchanged a message with this member. */
     private final Map<Long, Long> contacts = new HashMap<>();
 
     private Transport.@Nullable Inbound inbound;
@@ -75,7 +78,7 @@ final class GroupNetwork implements Network {
         return handler;
     }
 
-    /** The snapshots that are on their way to this member. */
+    /** Returns the snapshot transfers to this member that are in progress. */
     List<SnapshotTransfer> incoming() {
         return incoming;
     }
@@ -88,7 +91,7 @@ final class GroupNetwork implements Network {
         return closed || endpoint.isClosed();
     }
 
-    /** Passes news to the node, unless it has not started yet or its transport is closed. */
+    /** Delivers a transport event to the node, unless the node has not started yet or its transport is closed. */
     void tell(Consumer<Transport.Inbound> news) {
         Transport.Inbound in = inbound;
         if (in != null && !isClosed()) {
@@ -96,7 +99,10 @@ final class GroupNetwork implements Network {
         }
     }
 
-    /** Passes news about the member that runs at a peer to the node. */
+    /**
+     * Delivers a transport event about a peer to the node. The callback receives the ID of this group's member at that
+     * peer.
+     */
     void tellOf(long peer, ObjLongConsumer<Transport.Inbound> news) {
         Long member = isRoot ? Long.valueOf(peer) : contacts.get(peer);
         if (member != null) {
@@ -106,7 +112,7 @@ final class GroupNetwork implements Network {
 
     void offer(List<Message> messages) {
         messages.forEach(message -> contacts.put(endpoint.peerOf(message.from()), message.from()));
-        // A host drops what a full queue does not take, because waiting would hold up the other groups of the
+        // A host drops messages if the queue is full, because waiting would block the other groups that share the
         // connection.
         offer(messages, isHosted ? 0 : MAX_OFFERS);
     }
@@ -163,7 +169,10 @@ final class GroupNetwork implements Network {
         return caller.call(address, kind, request, timeout);
     }
 
-    /** As on the real network, only a host has peers with other cluster ids than its own. */
+    /**
+     * Makes a remote call. {@code clusterId} is used only on a host: as on the real network, only hosts call peers with
+     * other cluster IDs.
+     */
     @Override
     public CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration timeout) {
         return caller.call(isHosted ? clusterId : 0, address, kind, request, timeout);
@@ -188,7 +197,7 @@ final class GroupNetwork implements Network {
             endpoint.close();
         } else {
             closed = true;
-            // The group's directory may be used again at once, so no transfer may go on writing into it.
+            // Abort incoming snapshot transfers, because the group's directory may be reused immediately.
             List.copyOf(incoming).forEach(transfer -> transfer.end(true));
         }
     }

@@ -52,10 +52,10 @@ public final class Host {
      */
     private long slowMachineNanos;
 
-    /** Whether the groups of a host on this machine follow the rules for a busy processor. */
+    /** Whether the groups on this machine behave as they do when the CPU is overloaded. */
     private boolean overloaded;
 
-    /** The one hosted group whose state machine is slow or hangs while such a fault lasts; null if all do. */
+    /** The only hosted group that a slow or hanging state machine fault affects; null if it affects all groups. */
     private @Nullable String faultyGroup;
 
     /** The hosted group whose state machine hangs even after {@link #recover}, or null. */
@@ -369,14 +369,17 @@ public final class Host {
         clock.jump(nanos);
     }
 
-    /** Sets the calendar to the true time plus a difference. Until then it shows any time, and differs from host to host. */
+    /**
+     * Sets the wall clock to the true time plus {@code aheadMillis}. Until it is set, the wall clock shows an arbitrary
+     * time that differs between hosts.
+     */
     public void setCalendar(long aheadMillis) {
         clock.calendarOffsetMillis = 0L;
         clock.calendarOffsetMillis =
                 EPOCH.toEpochMilli() + clock.events.nowNanos() / 1_000_000 + aheadMillis - clock.timeMillis();
     }
 
-    /** Sets the calendar to the true time, unless it has been set. */
+    /** Sets the wall clock to the true time, unless it has already been set. */
     public void synchronizeCalendar() {
         if (clock.calendarOffsetMillis == null) {
             setCalendar(0);
@@ -389,7 +392,7 @@ public final class Host {
         private long sinceNanos;
         private int driftPartsPerMillion;
 
-        /** What the calendar has more than the monotonic clock; null until the calendar is set. */
+        /** The offset of the wall clock from the monotonic clock; null until the wall clock is set. */
         private @Nullable Long calendarOffsetMillis;
 
         HostClock(EventQueue events, long baseNanos) {

@@ -5,14 +5,17 @@ import dev.coracle.World;
 import dev.coracle.node.RaftNode;
 import org.jspecify.annotations.Nullable;
 
-/** Learns of the replicas that a host starts. */
+/** A listener that is notified of the replicas that a host starts. */
 public interface HostObserver {
-    /** Called with a replica's new state machine. Returns what the replica is to apply its commands to. */
+    /**
+     * Called with a replica's new state machine. Returns the state machine that the replica should use, which may be a
+     * wrapper.
+     */
     default <C, R extends @Nullable Object> StateMachine<C, R> onMachine(
             World.Replica replica, StateMachine<C, R> machine) {
         return machine;
     }
 
-    /** Called when a node begins to run. The first is that of the root group. */
+    /** Called when a Raft node starts. The first node of a host belongs to the root group. */
     default void onNode(String group, RaftNode node) {}
 }

@@ -14,18 +14,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Where one caller's connections lead. One that a stale name has led to another port stays there, until that port closes or the
- * transport's own {@link NameWatch} ends it.
+ * Simulates name resolution for one caller's connections. A connection that a stale name directed to the wrong port
+ * stays connected there until that port closes or the transport's real {@link NameWatch} closes the connection.
  */
 final class Names {
-    /** Simulated addresses look like IP addresses, which the watch would ignore. */
+    /**
+     * The prefix that turns a simulated address into a host name. Without it, {@link NameWatch} would ignore the
+     * address as an IP address.
+     */
     private static final String PREFIX = "name-of-";
 
     private final Wires wires;
     private final Map<String, Port> misled = new HashMap<>();
     private final NameWatch watch;
 
-    /** @param disconnect ends the connection that was made for a name */
+    /**
+     * Creates the name resolution for a caller in {@code process}.
+     *
+     * @param disconnect closes the connection that was opened for a name
+     */
     Names(Wires wires, SimProcess process, Consumer<String> disconnect) {
         this.wires = wires;
         watch = new NameWatch(
@@ -39,7 +46,7 @@ final class Names {
                 });
     }
 
-    /** The address that the next call to a name reaches. */
+    /** Returns the address that the next call to {@code name} will reach. */
     String dial(String name) {
         Port port = misled.get(name);
         if (port != null && port.equals(wires.listening(port.process().host().address()))) {

@@ -22,18 +22,19 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The remote calls of the simulated network. A call travels as one request and one reply. As in production, a caller that has
- * been answered also opens a {@link BundleConnection}, which carries its further commands and queries until it breaks.
+ * Simulates remote calls, each of which travels as one request and one response. As in production, a caller that has
+ * received a response also opens a {@link BundleConnection}, which carries its later commands and queries until the
+ * connection breaks.
  */
 final class RemoteCalls {
     /** How long a caller needs to notice that its data does not get through. */
     static final long CONNECT_NANOS = 2_000_000_000L;
 
-    /** The number of the call that delivers messages to a group. */
+    /** The type code of the RPC that delivers messages to a group. */
     private static final int DELIVER = 81;
 
     /**
-     * A call without an answer, or a connection.
+     * A call that still awaits its response, or an open connection.
      *
      * @param breakAfter makes the caller notice, after a delay, that its connection has broken
      */
@@ -52,10 +53,10 @@ final class RemoteCalls {
     }
 
     /**
-     * Returns a new caller in a process.
+     * Creates an RPC caller in a process.
      *
-     * @param ownCluster the cluster for which its calls are meant unless they name one, or 0
-     * @param from the id in whose name it calls, or 0
+     * @param ownCluster the ID of the cluster that calls address by default, or 0
+     * @param from the member ID that calls carry as their sender, or 0
      */
     Caller caller(SimProcess process, long ownCluster, String clusterKind, long from) {
         return new ProcessCaller(process, ownCluster, clusterKind, from);
@@ -69,7 +70,9 @@ final class RemoteCalls {
         return kind == DELIVER && losingReceipts.contains(clusterId);
     }
 
-    /** Breaks the calls and connections whose pair of caller's and member's address matches. */
+    /**
+     * Breaks the calls and connections for which {@code which} accepts the caller's address and the member's address.
+     */
     void breakAll(BiPredicate<String, String> which) {
         for (Open call : List.copyOf(open)) {
             if (which.test(call.caller.host().address(), call.address)) {
@@ -78,15 +81,21 @@ final class RemoteCalls {
         }
     }
 
-    /** Forgets the calls of processes that have ended. They are never answered, and would keep those in memory. */
+    /**
+     * Discards the open calls of processes that have ended. Such calls never complete, and would keep those processes
+     * in memory.
+     */
     void forgetEndedCallers() {
         open.removeIf(call -> call.caller.hasEnded());
     }
 
-    /** Why a port refuses a request as one for another cluster, or null if it does not. */
+    /**
+     * Returns the reason why a port refuses a request as addressed to another cluster, or null if the port accepts it.
+     */
     static @Nullable String otherCluster(Port port, CallRequest request) {
         if (request.clusterId() != 0 && request.clusterId() != port.binding().clusterId()) {
-            // A group's cluster id implies its kind.
+            // The request names another cluster ID, which may be a hosted group's. The ID implies the cluster kind, so
+            // that needs no check.
             return port.handlers().apply(request.clusterId()) == null ? "another cluster" : null;
         }
         Verdict ofKind = port.binding().admission().admitKind(request.clusterKind());
@@ -161,7 +170,7 @@ final class RemoteCalls {
             return new CallRequest(clusterId == 0 ? ownCluster : clusterId, from, kind, Bytes.of(payload), clusterKind);
         }
 
-        /** Opens a connection to a port that has just answered, unless there is one. */
+        /** Opens a connection to a port that has just responded, unless a connection is already open. */
         void connect(String name, String address, Port port) {
             names.onAnswer(name, address, port);
             BundleConnection existing = connections.get(name);
@@ -178,7 +187,7 @@ final class RemoteCalls {
         public void close() {}
     }
 
-    /** One request and its reply, outside of any bundle. */
+    /** One request and its response, sent individually rather than in a batch. */
     private final class SingleCall {
         private final ProcessCaller caller;
         private final SimProcess process;

@@ -49,7 +49,7 @@ public final class SimProcess {
 
     /**
      * How many times longer a node's other threads sleep when idle, compared with the thread of its main Raft loop.
-     * Only the Raft loop must wake by itself, to count ticks. The other threads are woken when work arrives.
+     * Only the Raft loop must wake on a timer, to count ticks. The other threads are woken when work arrives.
      */
     private static final int IDLE_FACTOR = 20;
 
@@ -85,7 +85,10 @@ public final class SimProcess {
 
     private long socketsWaitUntilNanos;
 
-    /** The group whose state machine is running, or null. A single member's group has the empty name. */
+    /**
+     * The name of the group whose state machine is currently running, or null. A standalone member's group has the
+     * empty name.
+     */
     private @Nullable String applying;
 
     /**
@@ -94,7 +97,7 @@ public final class SimProcess {
      */
     private @Nullable Runnable pinCode;
 
-    /** The group whose state machine has that bug. */
+    /** The name of the group whose state machine has the injected bug {@code pinCode}. */
     private String harmedGroup = "";
 
     /** The state machine's thread if that thread is now blocked in {@link #hang}; otherwise null. */
@@ -170,19 +173,22 @@ public final class SimProcess {
         return node;
     }
 
-    /** Sets who learns of the replicas of the host that starts in this process. */
+    /** Sets the listener that is notified of the replicas started by the host in this process. */
     public void setHostObserver(HostObserver observer) {
         hostObserver = observer;
     }
 
-    /** Gives an agent of a host's pools a thread, and returns what ends that thread. */
+    /** Starts a simulated thread for an agent of a host's thread pools. Returns an action that stops the thread. */
     Runnable startAgent(Agent agent, String group, Clock clock, long restNanos, Consumer<Throwable> onError) {
         AgentTurns turns = new AgentTurns(agent, group, clock, restNanos, onError);
         turns.keepsTimer = true;
         return () -> turns.stopped = true;
     }
 
-    /** Sets who sees what this process sends in a group, instead of the network's observer. */
+    /**
+     * Sets the observer of the messages that this process sends in a group. It replaces the network's observer for that
+     * group.
+     */
     public void observe(long group, SimulatedNetwork.Observer observer) {
         observers.put(group, observer);
     }
@@ -382,7 +388,10 @@ public final class SimProcess {
         private long plan;
         private boolean stopped;
 
-        /** Whether the idle timer stays set across turns. That saves an event for each turn of a host's busy agents. */
+        /**
+         * Whether the idle timer stays scheduled between iterations. This saves one simulation event per iteration of a
+         * host's busy agents.
+         */
         private boolean keepsTimer;
 
         private long timerNanos = Long.MAX_VALUE;

@@ -87,10 +87,10 @@ public final class SimulatedNetwork {
     /** The links that have carried at least one frame of messages, in the order in which they were first used. */
     private final List<Link> used = new ArrayList<>();
 
-    /** The names that lead to another address than their own. */
+    /** Stale DNS entries: maps each name to the wrong address that it currently resolves to. */
     private final Map<String, String> staleNames = new HashMap<>();
 
-    /** The addresses of other clusters. No stale name leads from or to them. */
+    /** The addresses that other clusters have taken over. They are never the source or target of a stale name. */
     private final Set<String> takenOver = new HashSet<>();
 
     private final RemoteCalls calls;
@@ -148,14 +148,20 @@ public final class SimulatedNetwork {
         return endpoint != null && endpoint.wasCalledByPeer();
     }
 
-    /** Makes new calls to {@code name} reach {@code address}. Messages are not affected, since their streams check the receiver. */
+    /**
+     * Simulates a stale DNS entry, so that new calls to {@code name} reach {@code address}. Raft messages are not
+     * affected, because their streams verify the receiver.
+     */
     public void lead(String name, String address) {
         if (!takenOver.contains(name) && !takenOver.contains(address)) {
             staleNames.put(name, address);
         }
     }
 
-    /** Called when another cluster takes over an address. Joiners and new clients trust the first cluster that their names reach. */
+    /**
+     * Excludes an address from stale names because another cluster has taken it over. Joining members and new clients
+     * trust the first cluster that they reach.
+     */
     void onTakenOver(String address) {
         takenOver.add(address);
         staleNames.remove(address);
@@ -167,12 +173,14 @@ public final class SimulatedNetwork {
         link(from, to).slowNanos = nanos;
     }
 
-    /** Makes all messages of the hosts' root group get lost, or arrive again. The other groups are not affected. */
+    /** Sets whether all messages of the hosts' root group are dropped. The other groups are not affected. */
     public void setRootSilenced(boolean silenced) {
         rootSilenced = silenced;
     }
 
-    /** Sets whether the responses to the delivery of messages to a group are lost. The messages themselves arrive. */
+    /**
+     * Sets whether the acknowledgments of messages delivered to a group are lost. The messages themselves still arrive.
+     */
     public void setReceiptsLost(long clusterId, boolean areLost) {
         calls.setReceiptsLost(clusterId, areLost);
     }
@@ -307,7 +315,10 @@ public final class SimulatedNetwork {
         return calls.caller(process, 0, clusterKind, 0);
     }
 
-    /** Sends a frame, which the conditions may lose, double, or follow with an older one. */
+    /**
+     * Sends a frame. Depending on the network conditions, the frame may be lost, duplicated, or followed by a replay of
+     * an older frame.
+     */
     void transmit(Endpoint.Frame frame, String from, String to) {
         Endpoint sender = frame.from();
         Link link = link(from, to);
@@ -347,7 +358,7 @@ public final class SimulatedNetwork {
         return random.nextInt(3) == 0;
     }
 
-    /** Returns a message's bytes cut short, or with one of them changed. */
+    /** Returns a damaged version of a message: either truncated, or with one byte changed. */
     byte[] damaged(byte[] bytes) {
         if (random.nextBoolean()) {
             return Arrays.copyOf(bytes, random.nextInt(bytes.length));
@@ -388,7 +399,7 @@ public final class SimulatedNetwork {
         trace = (trace ^ value) * 0x100000001b3L;
     }
 
-    /** The network as remote calls see it. */
+    /** The view of this network that remote calls use. */
     private final class CallWires implements Wires {
         @Override
         public String resolve(String name) {
@@ -427,7 +438,10 @@ public final class SimulatedNetwork {
         }
     }
 
-    /** Replays no earlier frame to an address. A cluster that is founded again there could not tell them from its own. */
+    /**
+     * Discards the frames kept for replay to an address. A new cluster bootstrapped there could not distinguish them
+     * from its own.
+     */
     public void forgetFramesTo(String address) {
         used.stream().filter(link -> link.to.equals(address)).forEach(link -> link.sent.clear());
     }

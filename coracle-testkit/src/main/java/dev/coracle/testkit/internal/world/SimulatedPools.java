@@ -18,13 +18,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host's pools. The round of all event loops and the one sync of all writers are the product's {@link HostAgents}, each on one
- * simulated thread. Every other agent has a simulated thread of its own, as if the pools that grow always had one to spare.
+ * The simulated thread pools of a host. The shared event loop and the shared log sync are the production
+ * {@link HostAgents}, each on one simulated thread. Every other agent gets its own simulated thread, as if the growable
+ * pools always had a spare one.
  */
 final class SimulatedPools implements World.Pools {
     private static final long HOUSEKEEPING_NANOS = 1_000_000_000;
 
-    /** Without idle turns, a missed wake-up shows as a hanging cluster. */
+    /** An idle timeout that never expires, so that a missed wake-up shows up as a hanging cluster. */
     private static final long NO_IDLE_TURNS = Long.MAX_VALUE;
 
     private final SimProcess process;
@@ -105,7 +106,8 @@ final class SimulatedPools implements World.Pools {
 
         @Override
         public void runToEnd(String name, Runnable task) {
-            // Such a task may wait for others, as the stop of a host waits for its replicas.
+            // Use a new thread, because such a task may block on other tasks. For example, stopping a host waits for
+            // its replicas.
             process.start(task);
         }
 

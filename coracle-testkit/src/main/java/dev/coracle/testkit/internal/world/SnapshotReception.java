@@ -42,7 +42,7 @@ public final class SnapshotReception {
 
     private final EventQueue events;
 
-    /** The group to whose snapshots the limit of room and the planned kill apply. */
+    /** The ID of the group whose snapshots are subject to the disk space limit and the planned kill. */
     private long group;
 
     private Supplier<Path> directory = () -> MemberFiles.DIRECTORY;
@@ -65,7 +65,10 @@ public final class SnapshotReception {
      */
     private @Nullable Path unrecorded;
 
-    /** The group of that file. A later fault may have been aimed at another. */
+    /**
+     * The ID of the group that owns the file {@code unrecorded}. It may differ from the group that a later fault
+     * targets.
+     */
     private long unrecordedGroup;
 
     private long faultsEndedNanos = Long.MAX_VALUE;
@@ -74,7 +77,10 @@ public final class SnapshotReception {
         this.events = events;
     }
 
-    /** Aims {@link #limitRoom} and {@link #killAtNextStored} at one group of a host, whose replica has its files in a directory. */
+    /**
+     * Selects the hosted group that {@link #limitRoom} and {@link #killAtNextStored} apply to, and the directory of its
+     * replica.
+     */
     public void aimAt(long groupId, Supplier<Path> replicaDirectory) {
         group = groupId;
         directory = replicaDirectory;

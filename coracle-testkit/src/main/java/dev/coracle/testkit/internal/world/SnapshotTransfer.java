@@ -23,7 +23,7 @@ final class SnapshotTransfer {
     private final String address;
     private boolean begun;
 
-    /** The sender's side, which exists before the receiver has accepted the snapshot. */
+    /** The sender's side of a snapshot transfer, which exists before the receiver has accepted the snapshot. */
     private record Offer(SimulatedNetwork network, GroupNetwork sender, Message.InstallSnapshot install) {
         void end(SnapshotStore.Source source, boolean failed) {
             try {

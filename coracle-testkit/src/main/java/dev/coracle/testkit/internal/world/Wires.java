@@ -5,33 +5,36 @@ import dev.coracle.transport.grpc.CallHandler;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** What remote calls need of the simulated network: who listens where, and what becomes of the data on a link. */
+/**
+ * The parts of the simulated network that remote calls need: which process listens at an address, and whether data on a
+ * link is lost or delayed.
+ */
 interface Wires {
     /**
      * The open port of a member or a host.
      *
-     * @param handlers finds the handler of the group that has a cluster id, or null
+     * @param handlers returns the RPC handler of the group with a given cluster ID, or null if there is none
      */
     record Port(
             SimProcess process, World.Binding binding, boolean isHost, LongFunction<@Nullable CallHandler> handlers) {}
 
-    /** The address to which a name leads now. That is the name itself, unless it is stale. */
+    /** Returns the address that a name currently resolves to, which is the name itself unless the name is stale. */
     String resolve(String name);
 
-    /** The open port at an address, or null. */
+    /** Returns the open port at an address, or null if there is none. */
     @Nullable
     Port listening(String address);
 
     /** Decides whether data that a process sends now is lost, because the link is cut or by chance. */
     boolean loses(SimProcess sender, String to);
 
-    /** Whether the connections between two addresses were reset at or after a time. */
+    /** Checks whether the connections between two addresses were reset at or after {@code sinceNanos}. */
     boolean wasReset(String from, String to, long sinceNanos);
 
-    /** Draws the delay of data on a healthy link. */
+    /** Returns a random delay, in nanoseconds, for data on a healthy link. */
     long delay();
 
-    /** Draws the delay of data on a given link. */
+    /** Returns a random delay, in nanoseconds, for data on the given link. */
     long delay(String from, String to);
 
     /** Adds a value to the fingerprint of the run. */
