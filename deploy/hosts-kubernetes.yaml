@@ -119,6 +119,7 @@ spec:
             - {name: CORACLE_RAFT_ADDRESS, value: "0.0.0.0:60061"}
             - {name: CORACLE_ADVERTISE_ADDRESS, value: "$(POD).$(DOMAIN):60061"}
             - {name: CORACLE_DATA_DIRECTORY, value: /data}
+            # To set the number of shards of an entity type such as order-lines, add CORACLE_HOST_ENTITY_SHARDS_ORDER_LINES.
             # Kubernetes 1.35 and later copy this label from the node. Without the label, the variable is empty and the start fails.
             #- name: CORACLE_HOST_ZONE
             #  valueFrom:
@@ -145,9 +146,10 @@ spec:
             httpGet: {path: /actuator/health/readiness, port: web}
             timeoutSeconds: 5
           # There is no CPU limit, because throttling would delay heartbeats.
+          # The memory is the heap plus 1 GiB, which covers 256 entity shards; see docs/guide/entities-sizing.md.
           resources:
-            requests: {cpu: 500m, memory: 1536Mi}
-            limits: {memory: 1536Mi}
+            requests: {cpu: 500m, memory: 2Gi}
+            limits: {memory: 2Gi}
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}
