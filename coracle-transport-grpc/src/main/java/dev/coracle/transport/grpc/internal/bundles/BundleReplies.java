@@ -10,37 +10,52 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Collects the replies to the requests of one bundle, so that they leave together. They leave as soon as no other one is
- * expected soon, or they fill a frame, or the first of them has waited for {@link #HOLD_NANOS}. Thread-safe.
+ * Collects the responses to one bundle (a batch of requests), so that they are sent together. They are sent as soon as
+ * no further response is expected soon, they fill a frame, or the first has waited for {@link #HOLD_NANOS}.
+ * Thread-safe.
  */
 public final class BundleReplies {
-    /** A reply must not wait longer than 2 ms, and timers are late. */
+    /** The maximum time to hold back a response. It is below the 2 ms limit, because timers fire late. */
     static final long HOLD_NANOS = TimeUnit.MICROSECONDS.toNanos(1500);
 
     private final long firstNumber;
 
-    /** 0 for a bundle to several groups, whose replies need not come together. */
+    /**
+     * How long responses are held back. It is 0 for a bundle addressed to several groups, whose responses need not
+     * arrive together.
+     */
     private final long holdNanos;
 
     private final Timers timers;
     private final Consumer<List<CallPart>> sender;
 
-    /** Within a burst, the other replies usually follow at once, and then no timer is needed. */
+    /**
+     * Starts the timer at the end of the current {@link Burst}. The other responses usually arrive before then, which
+     * makes the timer unnecessary.
+     */
     private final Burst.Flush startTimer = this::startTimer;
 
-    /** The positions of the requests that have neither a reply nor said that they wait. Guarded by this, like all below. */
+    /**
+     * The positions of the requests that have no response yet and are not marked as long-running. This field and those
+     * below are guarded by this.
+     */
     private final BitSet expected;
 
     private List<CallPart> held = new ArrayList<>();
     private long heldBytes;
     private long heldSinceNanos;
 
-    /** Whether the caller has been sent anything, which has taken the bundle out of its window. */
+    /**
+     * Whether the caller has been sent any response, after which the bundle no longer counts against the caller's send
+     * window.
+     */
     private boolean answered;
 
     /**
+     * Creates a collector for the responses to one bundle.
+     *
      * @param firstNumber the number of the bundle's first request
-     * @param sender sends replies without blocking
+     * @param sender sends responses without blocking
      */
     public BundleReplies(long firstNumber, List<CallRequest> requests, Timers timers, Consumer<List<CallPart>> sender) {
         this.firstNumber = firstNumber;
@@ -55,7 +70,7 @@ public final class BundleReplies {
         expected.set(0, size);
     }
 
-    /** Takes the reply to one of the bundle's requests. */
+    /** Adds the response to one of the bundle's requests. */
     public void add(CallPart reply) {
         List<CallPart> due = List.of();
         boolean first;
@@ -77,7 +92,7 @@ public final class BundleReplies {
         }
     }
 
-    /** Records that a request may wait for long. Neither the other replies nor the caller's next bundle wait for it. */
+    /** Marks a request as long-running, so that it delays neither the other responses nor the caller's next bundle. */
     public void waits(long number) {
         List<CallPart> due;
         synchronized (this) {

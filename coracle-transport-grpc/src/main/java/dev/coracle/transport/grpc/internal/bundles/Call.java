@@ -20,7 +20,10 @@ final class Call extends CompletableFuture<byte[]> {
     private static final int WITHDRAWN = 2;
     private static final int ENDED = 3;
 
-    /** The cluster for which the request is meant, or 0 for any. Each group of a host has its own id. */
+    /**
+     * The ID of the cluster that the request is addressed to, or 0 for any. Each group of a host has its own cluster
+     * ID.
+     */
     final long clusterId;
 
     final long deadlineNanos;
@@ -31,7 +34,10 @@ final class Call extends CompletableFuture<byte[]> {
     /** An upper bound for the request's size in a frame. */
     final int maxBytes;
 
-    /** Null once it has been sent. Guarded by the lock of the connection's calls, like {@link #replied}. */
+    /**
+     * The request, or null once it has been sent. This field and {@link #replied} are guarded by the lock of the
+     * connection's {@link OutgoingCalls}.
+     */
     @Nullable
     CallRequest request;
 
@@ -40,14 +46,17 @@ final class Call extends CompletableFuture<byte[]> {
 
     private final Consumer<Call> onEnd;
 
-    // Written before the state becomes SENT, and read only by the thread that finds it so.
+    // Written before the state becomes SENT, and read only by a thread that has seen that state.
     private @Nullable SentCalls frame;
     private int position;
 
-    /** Goes from {@code QUEUED} to either {@code SENT} or {@code WITHDRAWN}, and from any of these to {@code ENDED}. */
+    /**
+     * The request's state. It changes from {@code QUEUED} to either {@code SENT} or {@code WITHDRAWN}, and from any of
+     * these to {@code ENDED}.
+     */
     private volatile int state;
 
-    /** @param onEnd runs once, before the future completes */
+    /** Creates a queued request. {@code onEnd} runs once, before the future completes. */
     Call(CallRequest request, long deadlineNanos, long framesBefore, Consumer<Call> onEnd) {
         this.request = request;
         this.deadlineNanos = deadlineNanos;
@@ -57,21 +66,24 @@ final class Call extends CompletableFuture<byte[]> {
         maxBytes = maxBytes(request);
     }
 
-    /** An upper bound for a request's size in a frame, with or without a bundle around it. */
+    /** Returns an upper bound for a request's size in a frame, whether or not it is part of a bundle. */
     static int maxBytes(CallRequest request) {
         return 2 * CallPart.OVERHEAD_BYTES
                 + 3 * request.clusterKind().length()
                 + request.payload().array().length;
     }
 
-    /** Called before the request is written. Returns false if it must no longer be sent. */
+    /** Marks the request as sent, just before it is written. Returns false if the request must no longer be sent. */
     boolean maybeMarkSent(SentCalls sentIn, int at) {
         frame = sentIn;
         position = at;
         return STATE.compareAndSet(this, QUEUED, SENT);
     }
 
-    /** Called before a failure is reported. Withdraws the request unless it has already been sent. */
+    /**
+     * Withdraws the request unless it has already been sent, and returns whether it may have reached the node. Called
+     * before a failure is reported.
+     */
     boolean mayHaveArrived() {
         STATE.compareAndSet(this, QUEUED, WITHDRAWN);
         return state != WITHDRAWN;

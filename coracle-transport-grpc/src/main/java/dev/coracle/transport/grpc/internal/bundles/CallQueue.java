@@ -9,11 +9,12 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests that wait to be sent, and their total size. Each is in a lane, whose requests leave in order. The lanes take turns, so
- * the backlog of one delays another by one turn only, and the requests of a turn form one section of a bundle.
+ * A fair queue of requests that wait to be sent. Requests are divided by key into lanes, which are FIFO queues served
+ * round-robin, so a backlog in one lane delays another by at most one turn. The requests taken in one turn form one
+ * section of a bundle.
  */
 final class CallQueue {
-    /** A turn ends with the request that reaches this size. */
+    /** The number of bytes after which the next lane is served. */
     static final int TURN_BYTES = 16 << 10;
 
     private static final class Lane {
@@ -27,10 +28,10 @@ final class CallQueue {
 
     private final ToLongFunction<Call> laneOf;
 
-    /** The lanes with requests, and {@link #latest}. */
+    /** The non-empty lanes and {@link #latest}, by key. */
     private final Map<Long, Lane> lanes = new HashMap<>();
 
-    /** The lanes with requests. It is the turn of the first. */
+    /** The non-empty lanes in round-robin order. The first is currently being served. */
     private final ArrayDeque<Lane> turns = new ArrayDeque<>();
 
     /** The lane of the latest request. With one lane, this saves every lookup and allocation. */

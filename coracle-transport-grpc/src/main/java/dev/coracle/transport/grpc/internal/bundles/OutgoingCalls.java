@@ -19,20 +19,26 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests of one connection, from the caller's thread to the reply. Each has its own outcome and deadline. Thread-safe;
- * no future is completed under the lock.
+ * Tracks the outgoing requests of one connection, from submission until the response. Each request has its own outcome
+ * and deadline. Thread-safe; no future is completed under the lock.
  *
- * <p>Commands and queries leave in bundles, those of each group in the order in which they were added. While the {@link Window}
- * is full, they wait and form the next bundle, unless they are many. The leader thus gets few large batches instead of many small
- * ones. Other requests never wait for the window.
+ * <p>Commands and queries are sent in bundles, preserving the order within each group. While the {@link Window} is
+ * full, they wait and form the next bundle, unless many are waiting. The leader thus receives a few large batches
+ * instead of many small ones. Other requests never wait for the window.
  */
 public final class OutgoingCalls {
     /** The connection that carries the requests. */
     public interface Link {
-        /** Whether it can take a frame. Call {@link OutgoingCalls#resume} when it can again. */
+        /**
+         * Checks whether the connection can accept a frame. The connection must call {@link OutgoingCalls#resume} when
+         * it becomes writable again.
+         */
         boolean isReady();
 
-        /** Called before a frame is sent by a thread that was woken for it. May give the callers a moment to fill it. */
+        /**
+         * Optionally waits a moment so that callers can queue more requests for the frame. Called by a sender thread
+         * that was woken to send the frame.
+         */
         default void awaitMore(LongSupplier queuedBytes, long fullBytes) {}
 
         /** Writes a frame without blocking. Called by one thread at a time. */
@@ -41,28 +47,40 @@ public final class OutgoingCalls {
         /** Called once for each request, before its future completes. */
         void onCallEnded();
 
-        /** Called when the connection seems to be dead, or leads to another cluster. It should get no new requests. */
+        /** Stops using the connection for new requests, because it seems to be dead or leads to another cluster. */
         void retire();
 
-        /** Nothing has arrived during the whole time of a request, so the connection may be dead. */
+        /**
+         * Called when nothing was received during a request's entire timeout, which suggests that the connection is
+         * dead.
+         */
         default void onSilence() {
             retire();
         }
     }
 
     /**
-     * A bundle of this many requests does not wait for the window. Its own cost is small beside theirs, and the leader's log
-     * joins those that arrive during one sync.
+     * A bundle of this many requests does not wait for the send window. Its fixed cost is small compared with that of
+     * its requests, and the leader's log batches the bundles that arrive during one sync.
      */
     static final int LARGE_BUNDLE = 128;
 
-    /** Larger bundles save no work, and would pass the steps of their way one after the other instead of side by side. */
+    /**
+     * The maximum size of a bundle. Larger bundles save no work, and would prevent the processing stages from
+     * overlapping.
+     */
     private static final int MAX_BUNDLE_BYTES = 128 << 10;
 
-    /** A check of deadlines visits every request, so deadlines that lie close together share one. */
+    /**
+     * The minimum interval between deadline checks. Each check visits every request, so nearby deadlines share one
+     * check.
+     */
     private static final long MIN_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    /** The timer keeps this object in memory, so it does not wait for distant deadlines. */
+    /**
+     * The maximum delay of a deadline check. A scheduled timer keeps this object in memory, so it is not set for
+     * distant deadlines.
+     */
     private static final long MAX_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final String address;
@@ -80,19 +98,24 @@ public final class OutgoingCalls {
     private final CallQueue plain = new CallQueue(call -> 0);
     private final CallQueue bundled = new CallQueue(call -> call.clusterId);
 
-    /** By the number of the first request, which is a multiple of {@link Bundle#MAX_REQUESTS}. */
+    /**
+     * The sent frames, keyed by the number of their first request, which is a multiple of {@link Bundle#MAX_REQUESTS}.
+     */
     private final Map<Long, SentCalls> sent = new LinkedHashMap<>();
 
     private final Window window = new Window();
 
-    /** 0 unless the node accepts bundles. */
+    /** The maximum size of a bundle, or 0 if the node does not accept bundles. */
     private int maxBundleBytes;
 
     private long lastNumber;
     private boolean lastWasBundle;
     private long receivedFrames;
 
-    /** Whether the last frame had several replies, whose callers are likely to come back together. */
+    /**
+     * Whether the last received frame had several responses, whose callers are likely to send their next requests
+     * together.
+     */
     private boolean batched;
 
     /** Whether a thread is sending, or has been asked to. */
@@ -108,7 +131,7 @@ public final class OutgoingCalls {
     private boolean awaitsOverdue;
     private @Nullable DeadlineCheck nextCheck;
 
-    /** @param address names the node in the texts of failures */
+    /** Creates an instance for one connection. {@code address} names the node in error messages. */
     public OutgoingCalls(String address, Link link, Timers timers) {
         this.address = address;
         this.link = link;
@@ -124,7 +147,9 @@ public final class OutgoingCalls {
         return Call.maxBytes(request);
     }
 
-    /** Records that the node accepts bundles, in frames up to a size. */
+    /**
+     * Enables bundles, because the node has announced that it accepts them in frames of up to {@code maxFrameBytes}.
+     */
     public synchronized void allowBundles(long maxFrameBytes) {
         maxBundleBytes = (int) Math.max(CallPart.FRAME_BYTES, Math.min(maxFrameBytes, MAX_BUNDLE_BYTES));
     }
@@ -164,7 +189,7 @@ public final class OutgoingCalls {
         return call;
     }
 
-    /** Has another thread send what may leave now. */
+    /** Schedules another thread to send the requests that may be sent now. */
     public void resume() {
         if (maybeClaimSending()) {
             try {
@@ -175,7 +200,7 @@ public final class OutgoingCalls {
         }
     }
 
-    /** Sends a frame on this thread, unless none may leave or another thread is sending. */
+    /** Sends a frame on the calling thread, unless no request may be sent yet or another thread is sending. */
     public void flush() {
         if (maybeClaimSending()) {
             send(false);
@@ -201,7 +226,7 @@ public final class OutgoingCalls {
             }
             sendFrame();
         } finally {
-            // After an error, the requests of the frame end at their deadlines.
+            // If sending threw an error, the frame's requests time out at their deadlines.
             synchronized (this) {
                 sending = false;
             }
@@ -226,7 +251,7 @@ public final class OutgoingCalls {
                     lastNumber, isBundle, nowNanos, Math.min(queue.size(), Bundle.MAX_REQUESTS), onFrameEnded);
             sent.put(frame.firstNumber, frame);
             requests = frame.fill(queue, isBundle ? maxBundleBytes : CallPart.FRAME_BYTES);
-            // The frame is forgotten already if all its requests have ended meanwhile.
+            // The frame is no longer tracked if all its requests have already completed.
             if (isBundle && sent.containsKey(frame.firstNumber)) {
                 window.add(frame, requests);
             }
@@ -244,7 +269,7 @@ public final class OutgoingCalls {
         return parts;
     }
 
-    /** The queue whose requests may leave now, or null. */
+    /** Returns the queue whose requests may be sent now, or null if there is none. */
     private @Nullable CallQueue nextQueue(long nowNanos) {
         if (closed || !link.isReady()) {
             return null;
@@ -258,7 +283,10 @@ public final class OutgoingCalls {
         return bundleDue ? bundled : null;
     }
 
-    /** If the window is closed, sees to it that sending resumes when its oldest bundle is overdue. */
+    /**
+     * Checks whether the send window allows another bundle. If not, schedules sending to resume when the oldest
+     * unacknowledged bundle becomes overdue.
+     */
     private boolean isWindowOpen(long nowNanos) {
         long leftNanos = window.waitNanos(bundled.size(), servesManyGroups, nowNanos);
         if (leftNanos > 0 && !awaitsOverdue) {
@@ -301,8 +329,8 @@ public final class OutgoingCalls {
     }
 
     /**
-     * Takes a frame of replies. Returns the task that completes their futures, which the callers' code may block. Call {@link
-     * #resume} after it.
+     * Accepts a frame of responses, and returns a task that completes their futures. The task may block in callers'
+     * code. Call {@link #resume} after running it.
      */
     public Runnable receive(List<CallPart> replies) {
         @Nullable Call[] calls = new Call[replies.size()];
@@ -357,7 +385,8 @@ public final class OutgoingCalls {
             return;
         }
         CallException failure = Statuses.toException(reply.status(), reply.refused(), true, address);
-        // A host refuses a group that it does not run in the same way, and its other groups still need the connection.
+        // Keep a connection to a host: a host returns the same error for a group that it does not run, and its other
+        // groups still need the connection.
         if (failure.isOtherCluster() && !servesManyGroups) {
             // The host name may resolve to another address by now.
             link.retire();
@@ -367,7 +396,7 @@ public final class OutgoingCalls {
 
     // ---- failures
 
-    /** Refuses further requests if there is none at present, and returns whether that is so. */
+    /** Closes this object to further requests if none is pending, and returns whether none is pending. */
     public synchronized boolean maybeClose() {
         closed |= size.get() == 0;
         return size.get() == 0;
@@ -393,7 +422,7 @@ public final class OutgoingCalls {
         return call.completeExceptionally(Statuses.toException(status, false, call.mayHaveArrived(), address));
     }
 
-    /** Visits the requests that have not ended, and perhaps some that have. */
+    /** Applies the action to all pending requests. Some completed requests may be included. */
     private void forEach(Consumer<Call> action) {
         sent.values().forEach(frame -> frame.forEach(action));
         for (CallQueue queue : List.of(plain, bundled)) {
@@ -402,7 +431,7 @@ public final class OutgoingCalls {
         }
     }
 
-    /** Schedules a check of all deadlines, unless one is scheduled that is early enough for this one. */
+    /** Schedules a check of all deadlines, unless one is already scheduled early enough for {@code deadlineNanos}. */
     private void checkBy(long deadlineNanos, long nowNanos) {
         if (nextCheck == null || nextCheck.dueNanos - deadlineNanos >= MIN_CHECK_NANOS) {
             long delayNanos = Math.max(MIN_CHECK_NANOS, Math.min(deadlineNanos - nowNanos, MAX_CHECK_NANOS));
@@ -412,7 +441,10 @@ public final class OutgoingCalls {
         }
     }
 
-    /** Fails the requests whose time is up. Does nothing if an earlier check has replaced it. */
+    /**
+     * A timer task that fails the requests whose deadlines have passed. It does nothing if a check with an earlier time
+     * has replaced it.
+     */
     private final class DeadlineCheck implements Runnable {
         final long dueNanos;
 
@@ -425,7 +457,8 @@ public final class OutgoingCalls {
             try {
                 failOverdue();
             } catch (OutOfMemoryError e) {
-                // Without a further check, the remaining requests would end only if another one were added.
+                // Schedule another check. Otherwise the remaining requests would time out only if a new request were
+                // added.
                 synchronized (OutgoingCalls.this) {
                     nextCheck = null;
                     long nowNanos = timers.nanoTime();

@@ -8,26 +8,28 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The requests that have left in one frame, by their positions in it, until they have ended. */
+/** Tracks the requests that were sent in one frame, by position, until they complete. */
 final class SentCalls {
-    /** The number of the first request. The others follow without gaps. */
+    /** The number of the frame's first request. The other requests are numbered consecutively. */
     final long firstNumber;
 
     final boolean isBundle;
     final long sentNanos;
 
-    /** How many of the requests count in the {@link Window}, which sets this. */
+    /** The number of this frame's requests that count against the {@link Window}. Set by the window. */
     int counted;
 
-    /** A request that has ended clears its place without a lock, so others may still see it there. */
+    /**
+     * The requests by position. A completed request clears its slot without a lock, so other threads may still see it.
+     */
     private final @Nullable Call[] calls;
 
-    /** The requests that have not ended, and one more until the frame has been filled. */
+    /** The number of pending requests, plus one until the frame has been filled. */
     private final AtomicInteger open = new AtomicInteger(1);
 
     private final Consumer<SentCalls> onEnd;
 
-    /** @param onEnd runs once, when all requests have ended */
+    /** Creates an empty frame. {@code onEnd} runs once, when all of its requests have completed. */
     SentCalls(long firstNumber, boolean isBundle, long sentNanos, int capacity, Consumer<SentCalls> onEnd) {
         this.firstNumber = firstNumber;
         this.isBundle = isBundle;
@@ -59,7 +61,7 @@ final class SentCalls {
         return requests;
     }
 
-    /** The request with a number, or null if there is none or it has ended. */
+    /** Returns the request with the given number, or null if there is none or it has completed. */
     @Nullable
     Call get(long number) {
         long position = number - firstNumber;

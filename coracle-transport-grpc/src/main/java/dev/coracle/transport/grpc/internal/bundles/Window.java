@@ -9,23 +9,27 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bundles of a connection that have no reply at all. While there are {@link #BUNDLES}, further requests wait and form the next
- * bundle. Not thread-safe.
+ * The send window of a connection: the bundles that have not received any response yet. While it holds {@link #BUNDLES}
+ * bundles, further requests wait and form the next bundle. Not thread-safe.
  *
- * <p>On a connection to a host, a group is overdue from the time that a bundle with its requests leaves the window unanswered until
- * its next reply. Its requests do not count meanwhile, so a blocked group holds up the others once, not with each request.
+ * <p>On a connection to a host, a group becomes overdue when a bundle with its requests times out of the window, and
+ * stays so until its next response. An overdue group's requests do not count against the window, so a blocked group
+ * delays the others only once.
  */
 final class Window {
-    /** One bundle can be on its way while the leader commits the other. */
+    /** The size of the window. With two, one bundle can be in transit while the leader commits the other. */
     static final int BUNDLES = 2;
 
     /** A bundle without a reply leaves the window after this time, so that slow requests do not hold up the others. */
     static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** Groups beyond this many count, although they are overdue. One that never replies again stays in the set. */
+    /**
+     * The maximum number of groups tracked as overdue. The limit is needed because a group that never responds again
+     * stays in the set.
+     */
     private static final int MAX_OVERDUE_GROUPS = 4096;
 
-    /** Oldest first. */
+    /** The bundles without a response, oldest first. */
     private final ArrayDeque<SentCalls> bundles = new ArrayDeque<>();
 
     /** The cluster ids of the overdue groups. */
@@ -60,8 +64,8 @@ final class Window {
     }
 
     /**
-     * How much longer some requests must wait, at most; 0 if they may leave. They may also leave if they are half as many as those
-     * without a reply, since the leader may be delaying its batch for them.
+     * Returns the maximum time that the waiting requests must still wait, or 0 if they may be sent. They may also be
+     * sent once they number half of the requests in the window, since the leader may be delaying its batch for them.
      *
      * @param manyGroups whether the connection leads to a host
      */

@@ -1,8 +1,8 @@
 /**
- * Requests that travel in bundles: what a caller sends together, and how long a node holds replies back. These classes have no
- * threads, clocks or sockets of their own, so the simulation runs them too.
+ * Batching of requests into bundles on the caller's side, and of their responses on the node's side. These classes have
+ * no threads, clocks or sockets of their own, so they also run in the simulation.
  *
- * <p>It may use the value types of the API, and {@code wire}.
+ * <p>This package may use the value types of the API, and {@code wire}.
  *
  * <p>This package is internal and not covered by the API's compatibility promise.
  */

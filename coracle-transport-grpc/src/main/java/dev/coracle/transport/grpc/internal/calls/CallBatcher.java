@@ -29,7 +29,9 @@ public final class CallBatcher {
     private final AtomicBoolean sending = new AtomicBoolean();
 
     /**
-     * @param executor sends the parts that are batched
+     * Creates a batcher for one connection.
+     *
+     * @param executor sends the batched parts
      * @param isReady whether the connection is writable; call {@link #resume} when it becomes writable again
      * @param frames sends one frame
      */
@@ -39,7 +41,7 @@ public final class CallBatcher {
         this.frames = frames;
     }
 
-    /** The effective frame limit: the configured one, but at least the size of a full batch. */
+    /** Returns the effective frame size limit: the configured limit, but at least the size of a full batch. */
     public static int frameLimit(int maxFrameBytes) {
         return Math.max(maxFrameBytes, CallPart.FRAME_BYTES);
     }
@@ -57,7 +59,7 @@ public final class CallBatcher {
         synchronized (queue) {
             queue.addAll(parts);
         }
-        // A full frame gains nothing by waiting, and its replies count against the port's memory.
+        // Do not defer a full frame. Waiting gains nothing, and its responses count against the port's memory limit.
         if (queuedBytes.addAndGet(bytes) < CallPart.FRAME_BYTES && Burst.defer(flush)) {
             return;
         }

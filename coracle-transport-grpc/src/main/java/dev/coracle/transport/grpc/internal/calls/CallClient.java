@@ -27,7 +27,10 @@ public final class CallClient {
 
     public static final int MAX_CONNECTIONS = 256;
 
-    /** This is no valid {@link CallRequest}. Nodes of every version refuse it at once, and no handler sees it. */
+    /**
+     * The payload of a probe, which is deliberately not a valid {@link CallRequest}. Nodes of every version reject it
+     * immediately, without calling a handler.
+     */
     private static final byte[] PROBE = {-1};
 
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(10);
@@ -40,7 +43,7 @@ public final class CallClient {
     private final int maxCalls;
     private final AtomicInteger pendingCalls = new AtomicInteger();
 
-    /** Runs once for each request that {@link #admit} has counted, however it travels. */
+    /** Decrements the count of pending requests. Runs once for each request that {@link #admit} has counted. */
     private final Runnable release = pendingCalls::decrementAndGet;
 
     /** The call streams by address, for nodes that accept requests in frames. */
@@ -119,7 +122,10 @@ public final class CallClient {
         });
     }
 
-    /** A large request would delay the others on the connection with frames. */
+    /**
+     * Checks whether a request is small enough for the shared frame connection, where a large request would delay the
+     * others.
+     */
     private boolean isSmall(CallRequest call) {
         return call.payload().array().length <= CallPart.FRAME_BYTES / 2
                 && OutgoingCalls.maxBytes(call) <= maxRequestBytes;
@@ -135,7 +141,10 @@ public final class CallClient {
         return unaryCalls.call(address, GrpcMethods.CALL, Payload.of(PROBE), PROBE_TIMEOUT, bytes -> bytes, () -> {});
     }
 
-    /** Makes a {@link #call} for one of the groups of a host, which must leave room for the requests of the others. */
+    /**
+     * Makes a {@link #call} for one of a host's groups, unless the group has used up its share of the limit on pending
+     * requests.
+     */
     public CompletableFuture<byte[]> withinShare(
             RequestShare share, String address, Supplier<CompletableFuture<byte[]>> call) {
         if (!share.maybeTake(0, (long) maxCalls - pendingCalls.get(), maxCalls, 0, 0)) {

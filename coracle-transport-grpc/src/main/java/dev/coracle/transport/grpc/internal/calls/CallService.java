@@ -35,7 +35,7 @@ public final class CallService implements RequestDispatcher.Handler {
         handlerFor(request, connection).handle(request.payload().array(), connection, reply);
     }
 
-    /** See {@link CallHandler#neverBlocks}. */
+    /** Checks whether all of the requests can be handled without blocking; see {@link CallHandler#neverBlocks}. */
     boolean neverBlocks(List<CallRequest> requests) {
         for (CallRequest request : requests) {
             LocalGroup group = groups.ofCluster(request.clusterId());
@@ -46,7 +46,10 @@ public final class CallService implements RequestDispatcher.Handler {
         return true;
     }
 
-    /** Checks a request. The result handles its payload, and those of others of the same kind between the same parties. */
+    /**
+     * Validates a request, and returns a handler for its payload. The handler can be reused for other requests with the
+     * same kind, caller and cluster.
+     */
     RequestDispatcher.Handler handlerFor(CallRequest request, Connection connection) {
         LocalGroup group = groups.ofCluster(request.clusterId());
         if (group == null) {
@@ -78,7 +81,10 @@ public final class CallService implements RequestDispatcher.Handler {
         };
     }
 
-    /** A host cannot tell a group that it does not run from another cluster, so it refuses both alike. */
+    /**
+     * Returns the error for an unknown cluster ID. A host cannot distinguish a group that it does not run from another
+     * cluster, so both get this error.
+     */
     private Status unknownCluster(long clusterId) {
         String text = PeerAdmission.mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, clusterId)
                 .text();
@@ -88,14 +94,15 @@ public final class CallService implements RequestDispatcher.Handler {
 
     private @Nullable Status refusal(CallRequest request, LocalGroup group, Connection connection) {
         Admission admission = config.admission;
-        // The kind is the root group's. A caller has learnt the cluster id of any other group from there.
+        // Check the cluster kind only for the root group. A caller learns the cluster IDs of the other groups from the
+        // root group.
         Verdict kind = group.id == LocalGroup.ROOT ? admission.admitKind(request.clusterKind()) : Verdict.ACCEPTED;
         if (!kind.isAccepted()) {
             return Status.FAILED_PRECONDITION.withDescription(Statuses.OTHER_KIND + kind.text());
         }
         long node = config.nodeOf(request.from());
         if (node == 0 && request.from() != 0) {
-            // It would be admitted as a client, and handled as a member.
+            // Reject this sender ID, because the caller would be admitted as a client but handled as a member.
             return Status.PERMISSION_DENIED.withDescription("from: " + Long.toUnsignedString(request.from())
                     + " must be 0, or have the id of a host as its lower half");
         }

@@ -6,19 +6,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Lets a frame fill before it is sent. A thread that was woken for the first part often displaces the one that is about to
- * queue the others, and would send each in a frame of its own. Used only by the thread that is sending.
+ * Briefly delays sending so that a frame can fill. A sender thread that is woken for the first part often preempts the
+ * thread that is about to queue more, and would then send each part in its own frame. Used only by the sending thread.
  */
 final class FrameFiller {
-    /** Yielding for longer than this without filling a frame has given the processor to unrelated work. */
+    /** A yield that takes longer than this without filling a frame indicates that the CPU went to unrelated work. */
     private static final long SLOW_YIELD_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
-    /** After that, frames are sent without yielding for this many times as long. */
+    /** After a slow yield, yielding is suspended for this multiple of the yield's duration. */
     private static final int PAUSE_FACTOR = 32;
 
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Until then nothing yields. */
+    /** The time until which yielding is suspended. */
     private Deadline pauseEnd = Deadline.after(0, TimeUnit.NANOSECONDS);
 
     /** Yields for as long as parts keep coming, and less than a full frame is queued. */

@@ -50,7 +50,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
     /** The largest frame that the caller accepts; 0 until its first frame has arrived. */
     private volatile long callerFrameLimit;
 
-    /** @param maxFrameBytes the largest frame that this side accepts */
+    /** Creates a stream that accepts frames of up to {@code maxFrameBytes}. */
     public IncomingCallStream(
             Scheduler scheduler,
             NetworkThreads threads,

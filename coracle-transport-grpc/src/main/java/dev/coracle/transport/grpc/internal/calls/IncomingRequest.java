@@ -26,10 +26,10 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     private static final AtomicReferenceFieldUpdater<IncomingRequest, @Nullable RequestShare> SHARE =
             AtomicReferenceFieldUpdater.newUpdater(IncomingRequest.class, RequestShare.class, "share");
 
-    /** A reply up to this size needs no more memory than the error that would replace it, so it is always sent. */
+    /** A response up to this size needs no more memory than the error that would replace it, so it is always sent. */
     private static final int UNCOUNTED_BYTES = 256;
 
-    /** A larger request is not retained, and so cannot be retried. */
+    /** The maximum size of a request that is kept in memory for a retry. Larger requests cannot be retried. */
     private static final int MAX_RETAINED_BYTES = 2 << 10;
 
     private static final Status TOO_MANY_CLIENTS = Status.RESOURCE_EXHAUSTED.withDescription(
@@ -42,9 +42,12 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     private static final Status SHARE_USED_UP = Status.RESOURCE_EXHAUSTED.withDescription(
             "this group has used up its share of the host's pending requests: send it fewer requests at once");
 
-    /** Compares a group's share with what is free on the port. */
+    /** Checks a group's share of the pending requests against the port's free capacity. */
     interface Shares {
-        /** Takes room for a request. A {@code reserved} one may use the capacity that is kept for members. */
+        /**
+         * Tries to reserve capacity for a request. If {@code reserved} is true, the request may use the capacity that
+         * is set aside for members.
+         */
         boolean maybeTake(RequestShare share, int bytes, boolean reserved);
     }
 
@@ -59,7 +62,10 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     /** 1 once the request has been completed. */
     private volatile int ended;
 
-    /** The share that counts this request with {@link #shareBytes}. Whoever clears it releases the request there. */
+    /**
+     * The group's share against which this request counts with {@link #shareBytes}. The thread that clears this field
+     * releases the request from the share.
+     */
     private volatile @Nullable RequestShare share;
 
     private int shareBytes;
@@ -71,7 +77,9 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     private volatile boolean mayBePostponed;
 
     /**
-     * @param clientRefusal the status for refusing a client if only the capacity reserved for members was left;
+     * Creates a request.
+     *
+     * @param clientRefusal the status with which to refuse a client if only the capacity reserved for members was left;
      *     otherwise null
      */
     IncomingRequest(
@@ -119,7 +127,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
 
     @Override
     public boolean admit(RequestShare newShare, int bytes) {
-        // A retry is counted already.
+        // Release the previous attempt's share first, so that a retry is not counted twice.
         releaseShare();
         if (!shares.maybeTake(newShare, bytes, reserved)) {
             refused(SHARE_USED_UP);
@@ -162,7 +170,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
             sendUncounted(response);
         } else if (!maybeSend(response, account)) {
             account.dropped(response.size(), reserved);
-            // Not a refusal: the request has taken effect.
+            // Report an unknown outcome instead of a refusal, because the request has taken effect.
             failed(Status.UNKNOWN.withDescription("the request was handled, but its reply of " + response.size()
                     + " bytes was dropped, because " + NO_MEMORY.getDescription()));
         }
@@ -172,7 +180,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     public void doneOrRetry(Payload response, Duration timeout) {
         PendingReplies account = accountFor(response);
         if (response.size() > maxResponseBytes) {
-            // Nothing was changed, and the same request would get the same reply.
+            // Refuse the request: it changed nothing, and a retry would produce the same oversized response.
             refused(Status.ABORTED.withDescription(tooLarge(response) + "; ask for less"));
             return;
         } else if (account == null) {

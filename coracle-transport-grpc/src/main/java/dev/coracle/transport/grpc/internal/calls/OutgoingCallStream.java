@@ -141,7 +141,10 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
         endIfUnused();
     }
 
-    /** What has cut this connection, such as a firewall, has probably cut the gRPC channel to that address too. */
+    /**
+     * Discards the gRPC channel to this address too. Whatever broke this connection, such as a firewall, has probably
+     * broken that channel as well.
+     */
     @Override
     public void onSilence() {
         if (state == State.OPEN) {

@@ -47,7 +47,11 @@ public final class RequestDispatcher {
     private final AtomicInteger calls = new AtomicInteger();
     private final IncomingRequest.Shares shares = this::maybeTake;
 
-    /** @param acceptsFrames whether replies carry the {@link #FRAMES} trailer */
+    /**
+     * Creates a dispatcher.
+     *
+     * @param acceptsFrames whether responses carry the {@link #FRAMES} trailer
+     */
     public RequestDispatcher(
             int maxCalls, int maxRequestBytes, int maxResponseBytes, boolean acceptsFrames, RequestBudget budget) {
         this.budget = budget;
@@ -79,10 +83,13 @@ public final class RequestDispatcher {
 
         void done(Payload response);
 
-        /** See {@link CallHandler.Responder#answerOrRepeat}. */
+        /**
+         * Completes a query whose response may be discarded and recomputed later; see
+         * {@link CallHandler.Responder#answerOrRepeat}.
+         */
         void doneOrRetry(Payload response, Duration timeout);
 
-        /** See {@link CallHandler.Responder#waits}. */
+        /** Marks the request as long-running; see {@link CallHandler.Responder#waits}. */
         void waits();
 
         /** Reports that the request was not executed. */
@@ -119,8 +126,8 @@ public final class RequestDispatcher {
     }
 
     /**
-     * Like {@link #method}, within the server's {@link RequestBudget}. The method must run on the event loop, because gRPC
-     * buffers the bytes of a call that has not started without reporting them.
+     * Wraps a handler like {@link #method}, and also enforces the server's {@link RequestBudget}. The gRPC method must
+     * run on the event loop, because gRPC buffers the bytes of a call that has not started without reporting them.
      *
      * @param executor runs the handler
      */

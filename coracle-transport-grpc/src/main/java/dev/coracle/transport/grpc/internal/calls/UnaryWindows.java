@@ -18,14 +18,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the unary calls to each address that the node may not have read yet. Further requests wait here, and leave in frames if a
- * connection for those has opened meanwhile. Thread-safe; no request is sent or completed under the lock.
+ * Limits, per address, the number of unary calls that the node may not have read yet. Further requests wait here, and
+ * are sent in frames if a frame connection has opened in the meantime. Thread-safe; no request is sent or completed
+ * under the lock.
  *
- * <p>A unary call costs the node's network thread many times as much as a request in a frame. Without this limit, a busy client
- * that has just lost its connection with frames would keep the node from serving anybody else.
+ * <p>A unary call costs the node's network thread many times as much as a request in a frame. Without this limit, a
+ * busy client that has just lost its frame connection would keep the node from serving anyone else.
  *
- * <p>A reply confirms that the node has read all earlier calls too. Since requests such as polls may get no reply for long, a
- * probe is sent behind them when others have to wait. The number of open calls is therefore not limited.
+ * <p>A response confirms that the node has also read all earlier calls. Requests such as long polls may get no response
+ * for a long time, so a probe is sent after them when other requests have to wait. The number of open calls is
+ * therefore not limited.
  */
 final class UnaryWindows {
     static final int MAX_UNCONFIRMED = 512;
@@ -33,8 +35,9 @@ final class UnaryWindows {
     private static final int MAX_ADDRESSES = 256;
 
     /**
-     * The two ways in which a request can leave. Both get its whole timeout, and a request that has waited is cancelled at its
-     * deadline. A connection would take itself for dead if only a moment were left and no reply came.
+     * A request that can be sent in a frame or as a unary call. Either way it is sent with its full timeout, and a
+     * request that has waited is canceled at its original deadline. With only the remaining timeout, a missing response
+     * could make the connection look dead.
      */
     interface Request {
         /** Returns null, and sends nothing, if the request cannot travel in a frame now. */
@@ -55,13 +58,18 @@ final class UnaryWindows {
     private final Function<String, CompletableFuture<?>> probe;
     private final Runnable onUnsent;
 
-    /** The windows that take new requests, the least recently used first. It is also the lock of all windows. */
+    /**
+     * The windows that accept new requests, by address and least recently used first. This map is also the lock for all
+     * windows.
+     */
     private final Map<String, Window> windows = new LinkedHashMap<>(16, 0.75f, true);
 
     /**
+     * Creates an instance without windows.
+     *
      * @param control sends the requests that have waited, and must not be blocked
-     * @param replies may be blocked by the callbacks of replies
-     * @param probe makes a call to an address that the node ends at once
+     * @param replies may be blocked by response callbacks
+     * @param probe makes a call to an address, which the node completes immediately
      * @param onUnsent runs for each request that ends while it waits
      */
     UnaryWindows(
@@ -101,7 +109,7 @@ final class UnaryWindows {
         return waiting;
     }
 
-    /** Gives later requests a new window, since they use a new connection. */
+    /** Discards an address's window, because later requests use a new connection. */
     void forget(String address) {
         synchronized (windows) {
             windows.remove(address);
@@ -113,11 +121,11 @@ final class UnaryWindows {
                 || (failure instanceof CallException call && call.kind() == CallException.Kind.DEADLINE);
     }
 
-    /** The calls to one address. */
+    /** The flow-control state of the unary calls to one address. */
     private final class Window {
         private final String address;
 
-        /** Oldest first. Whoever removes a request sends it or ends it. */
+        /** The waiting requests, oldest first. The thread that removes a request must send or complete it. */
         private final Set<WaitingCall> queue = new LinkedHashSet<>();
 
         /** The number of the latest call. Invariant: it is at most {@link #MAX_UNCONFIRMED} above {@link #confirmed}. */
@@ -129,7 +137,7 @@ final class UnaryWindows {
         /** Whether a connection could not be made. The window then takes and sends no more requests. */
         private boolean failed;
 
-        /** Whether a thread works on the queue. No other one starts a call meanwhile. */
+        /** Whether a thread is sending the queued requests. No other thread starts a call meanwhile. */
         private boolean sending;
 
         private boolean probing;
@@ -160,11 +168,12 @@ final class UnaryWindows {
             try {
                 reply = request.sendUnary();
             } catch (IllegalArgumentException e) {
-                // Every caller must learn at once that the address is malformed, so its window must never fill.
+                // Discard the window so that it never fills: every caller must learn immediately that the address is
+                // malformed.
                 forget(address);
                 throw e;
             }
-            // The node still has to read a call that this side has given up.
+            // A call that this side abandoned confirms nothing, because the node may not have read it yet.
             CompletableFuture<?> unused =
                     reply.whenComplete((bytes, failure) -> onCallEnded(isGivenUp(failure) ? 0 : number, failure));
             return reply;
@@ -178,7 +187,10 @@ final class UnaryWindows {
             resume();
         }
 
-        /** If a connection could not be made, all callers learn it at once, and can try another node. */
+        /**
+         * Fails all waiting requests if the connection could not be established, so that their callers can try another
+         * node immediately.
+         */
         private void maybeFailQueue(@Nullable Throwable failure) {
             if (failure instanceof CallException cause
                     && !cause.mayHaveArrived()
@@ -188,7 +200,8 @@ final class UnaryWindows {
                 synchronized (windows) {
                     unsent = failed ? List.of() : List.copyOf(queue);
                     failed = true;
-                    // The other calls of that connection will fail too, which says nothing about later requests.
+                    // Detach this window. The other calls on the failed connection will fail too, which must not affect
+                    // later requests.
                     windows.remove(address, this);
                 }
                 for (WaitingCall call : unsent) {
@@ -201,7 +214,7 @@ final class UnaryWindows {
             }
         }
 
-        /** Follows each change: sends what may leave now, or a probe. */
+        /** Sends the requests that the window now allows, or a probe. Called after each change of the window. */
         void resume() {
             synchronized (windows) {
                 if (sending || !hasWork() || (probing && !hasRoom())) {
@@ -212,7 +225,7 @@ final class UnaryWindows {
             try {
                 control.execute(this::sendQueue);
             } catch (OutOfMemoryError noThread) {
-                // The next change tries again, at the latest the deadline of a request.
+                // Sending is retried at the window's next change, at the latest when a request times out.
                 endSending();
             }
         }
@@ -281,12 +294,15 @@ final class UnaryWindows {
         }
     }
 
-    /** A request that has found its window full, and the future of its reply. */
+    /** A request that is waiting because its window was full, and the future of its response. */
     private final class WaitingCall extends CompletableFuture<byte[]> {
         private final Window window;
         private final Future<?> timer;
 
-        /** Cleared by whoever removes this from the queue, so that a caller's future does not keep the payload. */
+        /**
+         * The request, until it is removed from the queue. It is then cleared, so that a caller's future does not
+         * retain the payload.
+         */
         private @Nullable Request unsent;
 
         /** The outcome on the connection; null until the request has been passed to one. */
@@ -295,7 +311,10 @@ final class UnaryWindows {
         /** Whether {@link #send} has returned. Until then a reply may be delivered on its thread, which must not block. */
         private volatile boolean handedOver;
 
-        /** Written before {@link #sent} is read, and read after that is written, so that one of the two threads cancels. */
+        /**
+         * Whether the request was abandoned. Written before {@link #sent} is read, and read after {@link #sent} is
+         * written, so that at least one of the two threads cancels the call.
+         */
         private volatile boolean givenUp;
 
         WaitingCall(Window window, Request request, long timeoutNanos) {
@@ -353,7 +372,9 @@ final class UnaryWindows {
             return super.cancel(mayInterruptIfRunning);
         }
 
-        /** Takes the request from the queue or from its connection. Returns whether it may have been sent. */
+        /**
+         * Removes the request from the queue or cancels it on its connection. Returns whether it may have been sent.
+         */
         private boolean giveUp() {
             givenUp = true;
             CompletableFuture<byte[]> reply = sent;

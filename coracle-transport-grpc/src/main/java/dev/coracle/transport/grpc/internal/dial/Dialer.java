@@ -65,12 +65,15 @@ public final class Dialer {
 
     private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
-    /** The minimum that gRPC allows. Only calls without a deadline, such as snapshots, rely on it. */
+    /**
+     * The interval between keepalive pings, which is the minimum that gRPC allows. Only calls without a deadline, such
+     * as snapshot transfers, rely on the pings.
+     */
     public static final long KEEP_ALIVE_SECONDS = 10;
 
     /**
-     * gRPC's default. On a slow link a ping's acknowledgement queues behind other data, such as a snapshot chunk, so a
-     * shorter timeout would close working connections.
+     * The keepalive timeout, which is gRPC's default. On a slow link a ping's acknowledgment queues behind other data,
+     * such as a snapshot chunk, so a shorter timeout would close working connections.
      */
     public static final long KEEP_ALIVE_TIMEOUT_SECONDS = 20;
 
@@ -101,8 +104,9 @@ public final class Dialer {
     }
 
     /**
-     * Changes when the open connections may rely on an authority that is withdrawn, or soon will be. A connection from an
-     * earlier generation must get no new traffic, so that nothing is lost when either end closes it.
+     * Returns a counter that changes when open connections may rely on a certificate authority that is no longer
+     * trusted, or soon will not be. A connection from an earlier generation must get no new traffic, so that nothing is
+     * lost when either end closes it.
      */
     public long generation() {
         return tls == null || tls.revocable == null ? 0 : tls.revocable.withdrawals() + tls.revocable.signerChanges();
@@ -163,7 +167,10 @@ public final class Dialer {
         onForget.accept(address);
     }
 
-    /** Sets who is told of {@link #forget}, since frame connections are not cached here. */
+    /**
+     * Sets the listener that {@link #forget} notifies. It lets the owner of frame connections, which are not cached
+     * here, drop them too.
+     */
     public void onForget(Consumer<String> listener) {
         onForget = listener;
     }

@@ -38,10 +38,11 @@ final class HostResolver extends NameResolver {
     }
 
     /**
-     * Begins a channel to {@code address}, which is dialled at {@code location}. The resolver is given to the channel alone:
-     * in gRPC's registry, it could become the application's default, and would keep this class loader.
+     * Returns a builder for a channel to {@code address} that connects to {@code location}. The resolver is set only on
+     * this channel. In gRPC's global registry it could become the application's default, and would leak this class
+     * loader.
      */
-    @SuppressWarnings("deprecation") // The registry is the only replacement.
+    @SuppressWarnings("deprecation") // The only replacement for the deprecated method is the global registry.
     static NettyChannelBuilder channelTo(HostPort address, String location, ChannelCredentials credentials) {
         return NettyChannelBuilder.forTarget(SCHEME + ":///peer", credentials)
                 .nameResolverFactory(new NameResolver.Factory() {

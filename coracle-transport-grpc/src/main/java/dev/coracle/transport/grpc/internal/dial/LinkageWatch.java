@@ -11,7 +11,10 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 
-/** Finds a {@link LinkageError} behind a call's status, where it looks like any broken connection. */
+/**
+ * An interceptor that detects a {@link LinkageError} among the causes of a call's status, where it would otherwise look
+ * like a broken connection.
+ */
 record LinkageWatch(NetworkThreads threads) implements ClientInterceptor {
     @Override
     public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel channel) {

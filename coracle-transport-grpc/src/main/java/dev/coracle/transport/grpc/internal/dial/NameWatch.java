@@ -16,9 +16,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Notices that a host name no longer leads to the IP address with which a connection was made. Requests name no receiver, and
- * another member of the same cluster may have got that IP address. It would answer them for as long as the connection lasts.
- * Thread-safe.
+ * Detects that a host name no longer resolves to the IP address of an existing connection. Requests do not name their
+ * receiver, so another member of the same cluster that took over the IP address would otherwise serve them for as long
+ * as the connection lasts. Thread-safe.
  */
 public final class NameWatch {
     private static final long CHECK_SECONDS = 2;
@@ -30,10 +30,12 @@ public final class NameWatch {
     private final Predicate<String> staysConnected;
     private final Consumer<String> onMoved;
 
-    /** Each has one check that is scheduled or under way. */
+    /** The monitored connections. Each has one check that is scheduled or in progress. */
     private final Set<Connection> watched = ConcurrentHashMap.newKeySet();
 
     /**
+     * Creates a monitor that schedules its checks on {@code timer}.
+     *
      * @param staysConnected whether requests go to an address without further calls of {@link #onReached}
      */
     public NameWatch(ScheduledExecutorService timer, Dialer dialer, Predicate<String> staysConnected) {
@@ -46,7 +48,7 @@ public final class NameWatch {
                 dialer::forget);
     }
 
-    /** A watch whose next check is run by {@code later}, after a pause. */
+    /** Creates a monitor that passes each check to {@code later}, which runs it after a delay. */
     public NameWatch(
             Consumer<Runnable> later,
             Function<String, CompletableFuture<List<InetAddress>>> resolver,
@@ -58,7 +60,7 @@ public final class NameWatch {
         this.onMoved = onMoved;
     }
 
-    /** Notes where a request to {@code host:port} has arrived. */
+    /** Records the IP address that a request to {@code host:port} has reached. */
     public void onReached(String address, SocketAddress remote) {
         if (remote instanceof InetSocketAddress socket && !socket.isUnresolved() && isName(address)) {
             Connection connection = new Connection(address, socket.getAddress());
@@ -84,7 +86,10 @@ public final class NameWatch {
         var unused = lookup.thenAccept(ips -> onResolved(connection, ips));
     }
 
-    /** A name without any IP address proves nothing: the name server may be down. */
+    /**
+     * Reports that the host has moved if its name now resolves only to other IP addresses. An empty result proves
+     * nothing, because the name server may be down.
+     */
     private void onResolved(Connection connection, List<InetAddress> ips) {
         watched.remove(connection);
         if (!ips.isEmpty() && !ips.contains(connection.ip)) {

@@ -98,13 +98,16 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     private final int maxFrameBytes;
     private final AtomicInteger requested = new AtomicInteger();
 
-    /** Whether a message may wait for {@link #request}. Set before {@link #requested} is read, and read after it is raised. */
+    /**
+     * Whether a received message may be waiting for {@link #request}. Set before {@link #requested} is read, and read
+     * after {@link #requested} is incremented.
+     */
     private volatile boolean awaitsDemand;
 
     /** The bytes that the event loop has yet to write. */
     private final AtomicLong queuedBytes = new AtomicLong();
 
-    /** An array that the receiver has given back from another thread. */
+    /** A buffer that the receiver has returned for reuse from another thread. */
     private final AtomicReference<byte @Nullable []> recycled = new AtomicReference<>();
 
     // Guarded by this.
@@ -127,7 +130,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     private byte[] body = {};
     private int bodyBytes;
 
-    /** A buffer that the receiver has read and not kept. It takes the next body that fits. */
+    /** A buffer that the receiver has finished with. It is reused for the next frame body that fits. */
     private byte[] spare = {};
 
     /** The most memory allocated in advance for a body. Grows to the largest frame received. */
@@ -171,7 +174,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Takes back the array of a delivered frame. Thread-safe. */
+    /** Returns the array of a delivered frame for reuse. Thread-safe. */
     void recycle(byte[] bytes) {
         recycled.set(bytes);
     }
@@ -271,7 +274,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
      * event loop, which then releases the payload.
      */
     private boolean write(int size, Consumer<ByteBuffer> content, Payload payload) {
-        // Only pooled memory has thread-local caches.
+        // Only large frames use pooled memory, whose thread-local caches must not be left on the caller's thread.
         return size > MAX_REUSED_BYTES
                 ? CallerThreads.call(() -> writeOrQueue(size, content, payload))
                 : writeOrQueue(size, content, payload);
@@ -288,7 +291,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         }
         ByteBuf pooled = null;
         try {
-            // The system reads a large frame straight from pooled memory, which saves a copy and a large array.
+            // Write a large frame directly from pooled memory, which saves a copy and a large array.
             pooled = size > MAX_REUSED_BYTES ? channel.alloc().directBuffer(size, size) : null;
             ByteBuffer bytes = pooled == null ? reusedBuffer(size) : pooled.nioBuffer(0, size);
             content.accept(bytes);
@@ -376,7 +379,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         try {
             while (in.isReadable() && !endReceived && closeReason == null) {
                 read(in);
-                // At once, so that the next frame can use the same buffer.
+                // Deliver immediately, so that the next frame can reuse the buffer.
                 deliver();
             }
         } finally {

@@ -43,7 +43,7 @@ public final class FrameTls {
 
     private final SslContext context;
 
-    /** The credentials' trust manager, if its authorities can be withdrawn. */
+    /** The credentials' trust manager if it supports revoking certificate authorities, or else null. */
     public final @Nullable RevocableTrust revocable;
 
     private FrameTls(SslContext context, @Nullable List<TrustManager> trusted) {

@@ -18,6 +18,8 @@ public final class FramedClientCall extends ClientCall<Payload, byte[]> implemen
     private boolean ended;
 
     /**
+     * Creates a call, which connects when it is started.
+     *
      * @param connect opens the socket
      * @param preface selects the service
      * @param executor runs the listener's callbacks, in order

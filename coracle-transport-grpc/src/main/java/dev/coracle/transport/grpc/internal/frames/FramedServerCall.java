@@ -33,6 +33,8 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
     final FrameConnection connection;
 
     /**
+     * Creates a call for an accepted connection.
+     *
      * @param executor runs the listener's callbacks, in order
      * @param handler starts serving the call and returns its listener
      */
@@ -126,7 +128,7 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
         }
     }
 
-    /** Gives back the array of a message, to which nothing may refer any more. A later frame is read into it. */
+    /** Returns a message's array for reuse by a later frame. The caller must keep no reference to it. */
     public void recycle(byte[] message) {
         connection.recycle(message);
     }

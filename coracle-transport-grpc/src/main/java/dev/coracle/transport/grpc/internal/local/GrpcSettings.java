@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 public final class GrpcSettings extends TransportSettings {
     public static final long DEFAULT_SNAPSHOT_BYTES_PER_SECOND = 100L << 20;
     public static final int DEFAULT_MAX_CALLS = 10_000;
-    /** The group that a host states in its handshakes. Single members of all versions refuse it. */
+    /** The group ID that a multi-group host sends in its handshakes. Single-group members of all versions refuse it. */
     public static final long ALL_GROUPS = -1;
 
     private static final long HOST_ID_MASK = 0xffff_ffffL;
@@ -84,7 +84,10 @@ public final class GrpcSettings extends TransportSettings {
         }
     }
 
-    /** The node that runs a member: among hosts the lower half of its id, and otherwise the member itself. */
+    /**
+     * Returns the ID of the node that runs a member. Among hosts this is the lower 32 bits of the member ID; otherwise
+     * it is the member ID itself.
+     */
     public long nodeOf(long member) {
         return host ? member & HOST_ID_MASK : member;
     }
@@ -105,7 +108,7 @@ public final class GrpcSettings extends TransportSettings {
         return dialect.codec().messages();
     }
 
-    /** Draws from {@link #random}, which need not be thread-safe. */
+    /** Returns a random number below {@code bound}. Synchronized, because {@link #random} need not be thread-safe. */
     public synchronized int nextRandom(int bound) {
         return random.next(bound);
     }

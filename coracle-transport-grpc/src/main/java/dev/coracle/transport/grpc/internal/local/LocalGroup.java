@@ -11,7 +11,10 @@ public final class LocalGroup {
     /** The id of a host's root group, and of a single member's only group. */
     public static final long ROOT = 0;
 
-    /** The group's id among hosts. Its node and its snapshot store know it as {@link GrpcSettings#group} instead. */
+    /**
+     * The group's ID in messages between hosts. The group's node and snapshot store use {@link GrpcSettings#group}
+     * instead.
+     */
     public final long id;
 
     public final long member;
@@ -20,7 +23,7 @@ public final class LocalGroup {
     public final SnapshotStore snapshots;
     public final CallHandler callHandler;
 
-    /** Its share of the requests that arrive; null if it is the transport's only group. */
+    /** This group's share of the limit on incoming requests, or null if it is the transport's only group. */
     public final @Nullable RequestShare requests;
 
     LocalGroup(

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The groups that a transport carries: the root group, and on a host those that are attached. Thread-safe. */
 public final class LocalGroups {
-    /** Its inbox is started and closed with the transport. */
+    /** The root group. Its inbox is started and closed with the transport. */
     public final LocalGroup root;
 
     private final GrpcSettings config;
@@ -61,13 +61,13 @@ public final class LocalGroups {
         byClusterId.remove(group.clusterId, group);
     }
 
-    /** The group with this id if its node takes messages, and otherwise null. */
+    /** Returns the group with this ID if its node accepts messages, or else null. */
     public @Nullable LocalGroup running(long id) {
         LocalGroup group = byId.get(id);
         return group != null && group.inbox.isStarted() && !group.inbox.isClosed() ? group : null;
     }
 
-    /** The group for which a request is meant, or null if it is unknown. A request without a cluster id is the root group's. */
+    /** Returns the group with this cluster ID, or null if there is none. The ID 0 selects the root group. */
     public @Nullable LocalGroup ofCluster(long clusterId) {
         return clusterId == 0 || clusterId == root.clusterId ? root : byClusterId.get(clusterId);
     }

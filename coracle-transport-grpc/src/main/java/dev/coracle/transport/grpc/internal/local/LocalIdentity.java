@@ -4,7 +4,7 @@ import dev.coracle.transport.grpc.Handshake;
 import java.net.InetSocketAddress;
 import java.util.List;
 
-/** What this node tells its peers about itself. Thread-safe. */
+/** The information about this node that its handshakes send to peers. Thread-safe. */
 public final class LocalIdentity {
     public final InetSocketAddress listenAddress;
     private final GrpcSettings config;
@@ -21,7 +21,7 @@ public final class LocalIdentity {
         address = newAddress;
     }
 
-    /** Sets the ids of the latest starts from this node's data directory, which handshakes announce. */
+    /** Sets the IDs of this data directory's most recent process starts, which handshakes announce. */
     public void tellStarts(List<Long> newStarts) {
         starts = newStarts;
     }

@@ -107,7 +107,10 @@ public final class PeerAdmission {
         return config.host != (handshake.group() == GrpcSettings.ALL_GROUPS);
     }
 
-    /** Why a host and a single member refuse each other, in the words of the one that was called. */
+    /**
+     * Returns the error message for a connection between a multi-group host and a single-group member, from the
+     * viewpoint of the side that was called.
+     */
     public static String otherSort(boolean hostWasCalled) {
         return (hostWasCalled
                         ? "this is a host of many groups, and the caller is a single member"

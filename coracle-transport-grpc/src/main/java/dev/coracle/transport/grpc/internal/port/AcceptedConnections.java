@@ -31,7 +31,7 @@ public final class AcceptedConnections extends ServerTransportFilter {
         limit = new ConnectionLimit(maxConnections);
     }
 
-    /** See {@link ConnectionLimit#isBacklogged}. */
+    /** Checks whether the port should pause accepting connections; see {@link ConnectionLimit#isBacklogged}. */
     boolean isBacklogged() {
         return limit.isBacklogged();
     }

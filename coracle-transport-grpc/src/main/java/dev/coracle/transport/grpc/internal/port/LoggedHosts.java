@@ -7,7 +7,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** The warnings about each host, in bounded memory, so that a caller that retries cannot flood the log. */
+/**
+ * Remembers, in bounded memory, which warnings were logged for each remote host, so that a retrying caller cannot flood
+ * the log.
+ */
 public final class LoggedHosts {
     private static final int MAX_HOSTS = 1_000;
     private static final int MAX_REASONS = 16;

@@ -23,7 +23,9 @@ public final class PendingReplies {
     /** Queries are postponed while this many bytes are queued on their connection. */
     private static final int WINDOW_BYTES = 4 << 20;
 
-    /** A connection is closed if it holds memory of a full pool for this long without completing a reply. */
+    /**
+     * A connection is closed if it holds memory from a full pool for this long without finishing sending a response.
+     */
     private static final long STALL_SECONDS = 10;
 
     /** A read-only request, whose reply can be recomputed instead of being kept in memory. */
@@ -46,9 +48,9 @@ public final class PendingReplies {
     private long bytes;
 
     /**
-     * The postponed queries, with the sizes of their discarded replies. Non-empty only while bytes are queued or a
-     * query is being retried; the end of either resumes them. Letting the connection drain first gives the caller's
-     * other requests their turn.
+     * The postponed queries, with the sizes of their discarded responses. Non-empty only while bytes are queued or a
+     * query is being retried; the queries resume when either ends. Letting the connection drain first keeps them from
+     * starving the caller's other requests.
      */
     private final Map<Query, Integer> postponed = new LinkedHashMap<>();
 
@@ -92,7 +94,10 @@ public final class PendingReplies {
         exhausted = budget.poolFor(sizeBytes, reserved);
     }
 
-    /** Whether the next result would probably be dropped too, so that it is better to refuse the request. */
+    /**
+     * Checks whether the next command's result would probably be dropped for lack of memory too, in which case it is
+     * better to refuse the request.
+     */
     public boolean isDropping() {
         Pool pool = exhausted;
         if (pool != null && !pool.isFull()) {

@@ -67,6 +67,8 @@ public final class ProtocolDetector {
     private final LoggedHosts loggedHosts = new LoggedHosts();
 
     /**
+     * Creates a detector for one port.
+     *
      * @param tls TLS for frames; null on a plaintext port, or if the credentials cannot be read
      * @param encrypted whether the port uses TLS
      * @param framed the services offered in frames, if any; all prefaces have the same length
@@ -170,7 +172,7 @@ public final class ProtocolDetector {
         }
     }
 
-    /** Explains first bytes that this port does not expect. */
+    /** Describes why a connection's first bytes do not match this port's protocols. */
     private String mismatch(ByteBuf in) {
         if (Arrays.equals(grpcPrefix, TLS)) {
             return "it does not use TLS, which this port requires";

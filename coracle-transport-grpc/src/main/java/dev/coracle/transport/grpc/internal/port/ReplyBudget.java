@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * large replies, so that slow readers of large replies cannot displace the results of ordinary commands. Thread-safe.
  */
 public final class ReplyBudget {
-    /** The default, which all transports of the process share as they share the heap. */
+    /** The default budget. All transports in the process share it, because they share the heap. */
     public static final ReplyBudget PROCESS =
             new ReplyBudget(Runtime.getRuntime().maxMemory() / 8);
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * because gRPC buffers the incomplete messages of all calls at once. Thread-safe.
  */
 public final class RequestBudget extends ServerStreamTracer.Factory {
-    /** The default, which all transports of the process share as they share the heap. */
+    /** The default budget. All transports in the process share it, because they share the heap. */
     public static final RequestBudget PROCESS =
             new RequestBudget(Runtime.getRuntime().maxMemory() / 8);
 
@@ -47,7 +47,7 @@ public final class RequestBudget extends ServerStreamTracer.Factory {
         return maxBytes;
     }
 
-    /** The bytes that are left; negative if more are in use than the limit. */
+    /** Returns the number of free bytes, which is negative if usage exceeds the limit. */
     public long freeBytes() {
         return maxBytes - usedBytes.get();
     }
@@ -67,7 +67,7 @@ public final class RequestBudget extends ServerStreamTracer.Factory {
     }
 
     private final class Account extends ServerStreamTracer {
-        /** Null while the call is not counted. */
+        /** The action that refuses the call, or null while the call is not counted against the budget. */
         private volatile @Nullable Runnable refuse;
 
         private long bytes;

@@ -3,9 +3,11 @@ package dev.coracle.transport.grpc.internal.port;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One group's share of a host's open requests. An eighth of the host's limit is a reserve. A group may hold six times as much as is
- * free outside the reserve, so one group alone gets three quarters. It may always hold 1/32 of all that is free. Groups that are
- * flooded one after another, and keep their requests, therefore leave most of the reserve to the others. Thread-safe.
+ * Limits one group's share of a host's pending requests, so that a flooded group cannot starve the others. Thread-safe.
+ *
+ * <p>An eighth of the host's limit is a reserve. A group may hold six times the free capacity outside the reserve, so a
+ * single group can get three quarters of the limit. A group may always hold 1/32 of all free capacity. Groups that are
+ * flooded one after another therefore leave most of the reserve to the others.
  */
 public final class RequestShare {
     private static final int HELD_PER_FREE = 6;
@@ -19,8 +21,7 @@ public final class RequestShare {
     public boolean maybeTake(int size, long freeCalls, long maxCalls, long freeBytes, long maxBytes) {
         long otherCalls = calls.getAndIncrement();
         long otherBytes = bytes.getAndAdd(size);
-        // The host's own limits apply as well. They alone decide about a group's first request, and the bytes of small
-        // ones.
+        // A group's first request, and the bytes of small requests, are subject only to the host's overall limits.
         boolean fits = otherCalls == 0
                 || (mayGrow(otherCalls, freeCalls, maxCalls)
                         && (size <= RequestBudget.SMALL_BYTES || mayGrow(otherBytes, freeBytes, maxBytes)));

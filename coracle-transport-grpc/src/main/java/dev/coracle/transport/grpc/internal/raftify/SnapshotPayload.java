@@ -30,7 +30,7 @@ final class SnapshotPayload implements Payload {
     private final int dataSize;
     private volatile @Nullable IOException failure;
 
-    /** @param message the message without the snapshot's data */
+    /** Creates a payload from a message without snapshot data, and the source of that data. */
     SnapshotPayload(MessageCodec codec, Message.InstallSnapshot message, SnapshotStore.Source source) {
         this.source = source;
         dataSize = Math.toIntExact(source.size());

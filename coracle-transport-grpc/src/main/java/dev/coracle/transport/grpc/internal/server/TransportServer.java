@@ -151,7 +151,7 @@ public final class TransportServer {
                 .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTime(Dialer.KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(Dialer.KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                // Half the callers' interval, to allow for the inaccuracy of their timers.
+                // Permit pings at half the callers' interval, to allow for the inaccuracy of their timers.
                 .permitKeepAliveTime(Dialer.KEEP_ALIVE_SECONDS / 2, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true);
         if (config.dialect == Dialect.RAFT_RS) {

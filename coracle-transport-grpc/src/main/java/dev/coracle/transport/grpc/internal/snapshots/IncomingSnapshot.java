@@ -61,7 +61,10 @@ final class IncomingSnapshot {
     /** The current connection, or null between connections. */
     private volatile @Nullable SnapshotReceiver source;
 
-    /** Whether there has been a connection. Set after {@link #source}, so that a new transfer never looks interrupted. */
+    /**
+     * Whether a connection has ever been attached. Set after {@link #source}, so that a new transfer never looks
+     * interrupted.
+     */
     private volatile boolean wasAttached;
 
     /**
@@ -70,10 +73,17 @@ final class IncomingSnapshot {
      */
     private boolean lastChunkReceived;
 
-    /** Whether the snapshot is stored and the node has not been told. It must be, even if the transfer is dropped. */
+    /**
+     * Whether the snapshot is stored but the node has not been notified yet. The node must be notified even if the
+     * transfer is dropped.
+     */
     private volatile boolean unannounced;
 
-    /** @param onEnd called once, when the transfer is dropped; it must not call back into this object */
+    /**
+     * Creates a transfer without a connection.
+     *
+     * @param onEnd called once, when the transfer is dropped; it must not call back into this object
+     */
     IncomingSnapshot(
             GrpcSettings config,
             LocalGroup group,
@@ -107,7 +117,10 @@ final class IncomingSnapshot {
         return term;
     }
 
-    /** Whether a head announces this same snapshot from the same sender, so that the transfer can resume. */
+    /**
+     * Checks whether a transfer header announces this same snapshot from the same sender, so that the transfer can
+     * resume.
+     */
     boolean matches(SnapshotHead head) {
         return sender == head.message().from()
                 && incarnation == head.handshake().incarnation()

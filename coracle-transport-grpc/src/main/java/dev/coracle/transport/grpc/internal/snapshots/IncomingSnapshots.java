@@ -14,29 +14,33 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots being received or waiting to be resumed: at most one per group and sender, and a limited number in total. A
- * waiting transfer is evicted by a snapshot of its group that is at least as new, or by any snapshot when the limit is reached.
+ * The snapshots being received or waiting to be resumed: at most one per group and sender, and a limited number in
+ * total. A waiting transfer is evicted by a snapshot of its group that is at least as new, or by any snapshot when the
+ * limit is reached.
  *
- * <p>Invariant: all transfers of a group are of one term. The node would ignore the snapshot of an earlier leader, and the disk
- * may have room for only one.
+ * <p>Invariant: all transfers of a group belong to one term. The node would ignore the snapshot of an earlier leader,
+ * and the disk may have space for only one.
  *
- * <p>A host that has joined gets snapshots of many groups from several hosts at once. So at the limit it keeps their connections in
- * a queue. If it refused them, the sender whose transfer has just ended would always get the free place.
+ * <p>A newly joined host receives snapshots of many groups from several hosts concurrently, so it queues connections
+ * that exceed the limit. If it refused them, the sender whose transfer had just ended would always get the free slot.
  */
 public final class IncomingSnapshots {
     /** The transfer to which a connection was attached, and its progress at that time. */
     record Attachment(IncomingSnapshot snapshot, SnapshotReply held) {}
 
-    /** Each sender runs only a few transfers at once. */
+    /**
+     * The maximum number of queued connections. Few are needed, because each sender runs only a few transfers
+     * concurrently.
+     */
     private static final int MAX_QUEUED = 64;
 
-    /** How long an interrupted transfer keeps its place from the queued connections. */
+    /** How long an interrupted transfer keeps its slot before a queued connection may take it. */
     private static final long RESUME_GRACE_MILLIS = 2_000;
 
     private final GrpcSettings config;
     private final TransferResources resources;
 
-    // Both in order of arrival.
+    // Both lists are in order of arrival.
     private final List<IncomingSnapshot> transfers = new ArrayList<>();
     private final List<SnapshotReceiver> queued = new ArrayList<>();
 
@@ -48,10 +52,11 @@ public final class IncomingSnapshots {
     }
 
     /**
-     * Starts or resumes the transfer that a head announces. Returns null if the connection was queued; it is then told to
-     * {@linkplain SnapshotReceiver#retry retry}.
+     * Starts or resumes the transfer that a header announces. Returns null if the connection was queued; it is later
+     * told to {@linkplain SnapshotReceiver#retry retry}.
      *
-     * @throws StatusException at the limit, after closing, and if a leader of a later term is sending one
+     * @throws StatusException if the limit is reached, this object is closed, or a leader of a later term is sending a
+     *     snapshot
      */
     @Nullable
     Attachment begin(LocalGroup group, SnapshotHead head, SnapshotReceiver source)
@@ -140,7 +145,10 @@ public final class IncomingSnapshots {
         retryQueuedAfter(0);
     }
 
-    /** Notes that a connection has broken off. If it had a place, a queued connection gets that unless its sender returns. */
+    /**
+     * Handles a broken connection. If it held a transfer slot, a queued connection gets the slot unless the sender
+     * reconnects in time.
+     */
     synchronized void onCancel(SnapshotReceiver source) {
         if (!queued.remove(source)) {
             retryQueuedAfter(RESUME_GRACE_MILLIS);
@@ -153,7 +161,7 @@ public final class IncomingSnapshots {
         }
     }
 
-    /** Those that find no place are queued again, in the same order. */
+    /** Retries all queued connections. Connections that find no free slot are queued again in the same order. */
     private void retryQueued() {
         List<SnapshotReceiver> all;
         synchronized (this) {

@@ -39,10 +39,14 @@ public abstract class OutgoingSnapshot {
 
     private boolean ended;
 
-    /** Whether the transfer had to wait for its turn. */
+    /** Whether the transfer was queued behind other transfers. */
     volatile boolean wasQueued;
 
-    /** @param address supplies the receiver's current address at each attempt */
+    /**
+     * Creates a transfer that has not started yet.
+     *
+     * @param address supplies the receiver's current address at each attempt
+     */
     protected OutgoingSnapshot(
             GrpcSettings config,
             TransferResources resources,
@@ -123,7 +127,8 @@ public abstract class OutgoingSnapshot {
         } catch (StorageException e) {
             String failure = "the snapshot could not be opened: " + e.getMessage();
             if (config.host && wasQueued) {
-                // A newer one has probably replaced it. A pause would let those behind it in the queue go stale too.
+                // A newer snapshot has probably replaced this one. Fail without a backoff, which would let the queued
+                // transfers go stale too.
                 end(failure);
             } else {
                 endAfterPause(failure);
@@ -146,7 +151,10 @@ public abstract class OutgoingSnapshot {
         }
     }
 
-    /** Ends the transfer after a failure of storage. Without a pause, the leader would begin the next with its next heartbeat. */
+    /**
+     * Ends the transfer after a delay, because of a storage failure. Without the delay, the leader would start another
+     * transfer at its next heartbeat.
+     */
     final void endAfterPause(@Nullable String failure) {
         pause();
         resources.scheduler().later(() -> end(failure), STORAGE_PAUSE_MILLIS);
@@ -188,7 +196,7 @@ public abstract class OutgoingSnapshot {
         return group.nameOf(message.to());
     }
 
-    /** The node that runs the receiver. */
+    /** Returns the ID of the node that runs the receiving member. */
     final long node() {
         return config.nodeOf(message.to());
     }

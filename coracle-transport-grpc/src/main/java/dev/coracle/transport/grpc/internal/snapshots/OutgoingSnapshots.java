@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The outgoing transfers: at most one per group and peer. A limited number run at once, and the others are queued. The next
- * is the oldest for a node to which the fewest are running, so that a slow host cannot keep all places.
+ * Schedules outgoing snapshot transfers, at most one per group and peer. A limited number run concurrently, and the
+ * others are queued. The next to start is the oldest transfer to a node with the fewest running transfers, so that a
+ * slow host cannot occupy all slots.
  */
 public final class OutgoingSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);

@@ -2,13 +2,16 @@ package dev.coracle.transport.grpc.internal.snapshots;
 
 import java.time.Duration;
 
-/** The slowest disk that a transfer waits for, where an older peer reads or syncs a whole snapshot in silence. */
+/**
+ * Extends transfer timeouts to allow for a slow disk. An older peer sends nothing while it reads or syncs a whole
+ * snapshot.
+ */
 final class SlowDisk {
     private static final long BYTES_PER_SECOND = 4 << 20;
 
     private SlowDisk() {}
 
-    /** Extends a timeout by the time that such a disk needs for so many bytes. */
+    /** Extends a timeout by the time that the slowest supported disk needs for the given number of bytes. */
     static Duration allowFor(long bytes, Duration timeout) {
         return timeout.plusSeconds(bytes / BYTES_PER_SECOND);
     }

@@ -6,7 +6,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/** Reads a snapshot's data in chunks, and keeps the checksum of all that lies before its position. Not thread-safe. */
+/** Reads a snapshot's data in chunks, and maintains the checksum of the data read so far. Not thread-safe. */
 final class SnapshotReader {
     private final SnapshotStore.Source source;
     private final int chunkBytes;
@@ -56,7 +56,10 @@ final class SnapshotReader {
         return ByteBuffer.wrap(chunk, 0, count);
     }
 
-    /** Tells whether the data ends here, at its declared size. Damage may show only now. */
+    /**
+     * Checks whether the data ends at the current position, and that this is its declared size. Corruption may be
+     * detected only by this final read.
+     */
     boolean endsAsDeclared() throws IOException {
         return position == source.size() && data.read() < 0;
     }

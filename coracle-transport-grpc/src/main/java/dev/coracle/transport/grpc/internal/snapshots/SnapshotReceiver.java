@@ -47,7 +47,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     /** Whether the call is closed. Replies and the final status are sent under the lock. */
     private volatile boolean ended;
 
-    /** Whether the sender has been told of partial data, and has sent no chunk since. */
+    /** Whether the sender has been told that partial data exists here, and has sent no chunk since. */
     private volatile boolean resuming;
 
     private boolean headersSent;
@@ -118,7 +118,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         });
     }
 
-    /** Asks again for a place, after the connection was queued. */
+    /** Tries again to get a transfer slot for this queued connection. */
     void retry() {
         if (!ended) {
             guarded(() -> attach(Objects.requireNonNull(head)));
@@ -148,7 +148,10 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         }
     }
 
-    /** The listener stops the whole process. The files of an attached group must cost no more than its transfer. */
+    /**
+     * Reports a storage failure. Only a failure in the root group goes to the listener, which stops the whole process.
+     * In any other group, only the transfer fails.
+     */
     private void storageFailed(StorageException failure) {
         SnapshotHead opened = head;
         if (opened == null || opened.group() == LocalGroup.ROOT) {
@@ -191,7 +194,8 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         }
         snapshot = begin.snapshot();
         resuming = begin.held().heldBytes() > 0;
-        // An older sender is silent while it reads all that is held here.
+        // Extend the timeout, because an older sender sends nothing while it rereads the data that this node already
+        // has.
         watchAnew(SlowDisk.allowFor(begin.held().heldBytes(), config.snapshotStallTimeout));
         send(begin.held());
         if (ended) {
@@ -218,7 +222,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     private void append(SnapshotChunk chunk, IncomingSnapshot of)
             throws StatusException, StorageException, IOException {
         if (chunk.end()) {
-            // The sender has done its part, however long this disk takes to sync.
+            // Stop the stall timer: the sender has sent everything, and this node's sync may take any amount of time.
             watchdog.stop();
         } else if (resuming) {
             watchAnew(config.snapshotStallTimeout);

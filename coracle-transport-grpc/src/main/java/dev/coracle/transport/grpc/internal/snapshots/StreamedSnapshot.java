@@ -55,7 +55,10 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
     private final Backoff backoff;
     private volatile @Nullable Attempt current;
 
-    /** Outlives a connection, so that the next one need not begin its check again. One attempt uses it at a time. */
+    /**
+     * The snapshot's reader. It is kept across connections, so that a new connection can continue verifying the
+     * receiver's partial data. One attempt uses it at a time.
+     */
     private @Nullable SnapshotReader reader;
 
     /** The receiver's position at the start of the last accepted attempt. */
@@ -140,7 +143,10 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         }
     }
 
-    /** Notes that a connection has ended during its check, which the next one continues. */
+    /**
+     * Records that a connection made progress in verifying the receiver's partial data before it ended. The next
+     * connection continues the verification.
+     */
     private synchronized void onCheckAdvanced() {
         attemptsWithoutProgress = 0;
     }
@@ -155,7 +161,7 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
                 cancelResumeTimer();
             }
             if (status.getCode() == Status.Code.INTERNAL) {
-                // The receiver could not store it.
+                // The receiver could not store the snapshot.
                 endAfterPause(failure);
             } else {
                 end(failure);
@@ -223,7 +229,7 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         private final ClientCall<Payload, byte[]> call;
         private volatile Watchdog watchdog;
 
-        /** What the receiver holds, until it has been compared with the snapshot. */
+        /** The receiver's report of its partial data, or null once that data has been compared with the snapshot. */
         private @Nullable SnapshotReply unchecked;
 
         private boolean checkAdvanced;
@@ -296,7 +302,10 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
             unchecked = fits ? held : null;
         }
 
-        /** Reads one more chunk of what the receiver holds. At its end, rewinds if that is not a prefix of this snapshot. */
+        /**
+         * Reads the next chunk of the prefix that the receiver already has. At the end of the prefix, rewinds to the
+         * start if the receiver's data does not match this snapshot.
+         */
         private void checkNext(SnapshotReply held) throws IOException {
             if (source.position() < held.heldBytes()) {
                 call.sendMessage(Payload.of(SnapshotChunk.CODEC, SnapshotChunk.of(held.heldBytes(), new byte[0])));

@@ -16,20 +16,24 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host's queue for another host, with a lane for each group. A lane takes no more once it holds a quarter of the link's
- * limits, or once the link is full. A nearly empty lane is exempt from both and goes first, so that flooded groups neither
- * displace nor delay the heartbeats of the others. The longer lanes take turns.
+ * A host's send queue to another host, with a separate FIFO lane for each group. A lane rejects items once it holds a
+ * quarter of the link's limits, or once the link is full. A nearly empty lane is exempt from both limits and is served
+ * first, so that flooded groups neither displace nor delay other groups' heartbeats. The longer lanes are served
+ * round-robin.
  *
- * <p>Thread-safe. Nodes are called without the lock, since they may work on the calling thread.
+ * <p>Thread-safe. Nodes are called without the lock, since they may do work on the calling thread.
  */
 public final class GroupQueues implements SendQueue {
     /** A lane up to this size is nearly empty. */
     private static final int SMALL_LANE_BYTES = 4 << 10;
 
-    /** A lane's turn ends with the item that reaches this size. */
+    /** The number of bytes after which the next group's lane is served. */
     private static final int TURN_BYTES = 64 << 10;
 
-    /** A frame ends with the turn that reaches this size, since what follows it cannot overtake it. */
+    /**
+     * The size at which a frame is closed, after the current lane has been served. Frames are kept small because later
+     * messages cannot overtake them.
+     */
     private static final int FRAME_BYTES = 256 << 10;
 
     private static final int LANES_PER_LIMIT = 4;
@@ -43,7 +47,10 @@ public final class GroupQueues implements SendQueue {
         /** The group's member on the other host: the receiver of its latest item. */
         long peer;
 
-        /** The member that was reported as unreachable, until the lane has sent all its items again; otherwise 0. */
+        /**
+         * The ID of the member that was reported as unreachable, or 0. It is reset once the lane has sent all its
+         * items.
+         */
         long reported;
 
         Lane(LocalGroup group) {
@@ -57,7 +64,7 @@ public final class GroupQueues implements SendQueue {
     private final Batches codec;
     private final Map<LocalGroup, Lane> lanes = new HashMap<>();
 
-    // Invariant: a lane with items is in exactly one of these, and an empty lane in neither.
+    // Invariant: a non-empty lane is in exactly one of these two queues, and an empty lane is in neither.
     private final ArrayDeque<Lane> fresh = new ArrayDeque<>();
     private final ArrayDeque<Lane> takingTurns = new ArrayDeque<>();
 
@@ -95,7 +102,10 @@ public final class GroupQueues implements SendQueue {
         return false;
     }
 
-    /** Returns null for a closed group, whose lane nobody would {@link #forget}. */
+    /**
+     * Returns a group's lane, creating it if necessary. Returns null for a closed group, because {@link #forget} would
+     * never be called to remove its lane.
+     */
     private @Nullable Lane laneOf(LocalGroup group, long peer) {
         if (group.inbox.isClosed()) {
             return null;
@@ -105,7 +115,10 @@ public final class GroupQueues implements SendQueue {
         return lane;
     }
 
-    /** Only what is queued already counts against the limits, so that a message of any size can be sent. */
+    /**
+     * Checks whether a lane may accept an item. Only items already queued count against the limits, so that a message
+     * of any size can be sent.
+     */
     private boolean hasRoom(Lane lane, Queued item) {
         return lane.bytes + item.frameBytes() <= SMALL_LANE_BYTES
                 || (bytes < config.maxQueueBytes
@@ -180,7 +193,8 @@ public final class GroupQueues implements SendQueue {
         if (lane.items.isEmpty()) {
             lane.reported = 0;
         } else if (messages.isEmpty() && frame.full) {
-            // Its item needs an emptier frame, and might never get one at the end of the line.
+            // Serve this lane first in the next frame. Its item did not fit, and might never fit if the lane went to
+            // the back of the queue.
             takingTurns.addFirst(lane);
         } else {
             takingTurns.addLast(lane);
@@ -242,7 +256,7 @@ public final class GroupQueues implements SendQueue {
     private final class Frame {
         final List<Batch> batches = new ArrayList<>();
 
-        /** An upper bound, as if each item had a batch of its own. */
+        /** An upper bound for the frame's size, computed as if each item had its own batch. */
         long size;
 
         int count;

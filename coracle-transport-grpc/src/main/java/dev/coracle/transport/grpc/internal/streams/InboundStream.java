@@ -38,7 +38,8 @@ import org.slf4j.LoggerFactory;
  * batch is retried on a timer and no further frame is requested, so flow control slows the sender down. No thread
  * blocks, and no accepted message is dropped.
  *
- * <p>Between hosts a pause would stop all groups, so what a group's node does not take at once is dropped.
+ * <p>Between hosts, pausing the stream would stop all groups, so messages that a group's node cannot accept immediately
+ * are dropped instead.
  */
 public final class InboundStream {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
@@ -238,7 +239,8 @@ public final class InboundStream {
                 return;
             }
         }
-        // The nodes' loops then run as one round, whose replies leave as one frame.
+        // Deliver in one burst, so that the nodes' event loops run in one round and their responses are sent in one
+        // frame.
         Burst.runUnwatched(batches.size(), () -> batches.forEach(this::offerOrDrop));
         call.request(1);
     }
@@ -257,7 +259,10 @@ public final class InboundStream {
         }
     }
 
-    /** Leaves out the messages for an earlier or a later member of the group on this host. */
+    /**
+     * Returns only the messages addressed to {@code member}, dropping those for an earlier or later member of the group
+     * on this host.
+     */
     private static List<Message> onlyFor(long member, List<Message> messages) {
         for (int i = 0; i < messages.size(); i++) {
             if (messages.get(i).to() != member) {
@@ -269,7 +274,10 @@ public final class InboundStream {
         return messages;
     }
 
-    /** An older follower passes on the {@code ReadIndex} of another node, which repeats it once it knows the leader. */
+    /**
+     * Drops the {@code ReadIndex} requests that a follower of an older release forwards for another node. That node
+     * retries its request once it knows the leader.
+     */
     private static List<Message> withoutQuestionsOfOthers(List<Message> messages, long sender) {
         for (int i = 0; i < messages.size(); i++) {
             if (isQuestionOfAnother(messages.get(i), sender)) {
@@ -342,7 +350,7 @@ public final class InboundStream {
                 serial.execute(decode(frame, admitted.node()));
                 return true;
             } catch (CodecException e) {
-                // onFrame reports it.
+                // The decoding error is reported when onFrame gets the frame.
                 return false;
             }
         }

@@ -13,7 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A single member's queue for one peer. The loop thread collects items without a lock, and hands them over as a list. */
+/**
+ * The send queue from a single-group member to one peer. The event loop collects items without a lock, and hands them
+ * over as a list.
+ */
 public final class MessageQueue implements SendQueue {
     private final GrpcSettings config;
     private final Inbox inbox;
@@ -64,7 +67,10 @@ public final class MessageQueue implements SendQueue {
         return queue.isEmpty();
     }
 
-    /** Removes the next item, which takes up room until it is passed to {@link #release}. */
+    /**
+     * Removes and returns the next item, or null if there is none. The item counts against the queue's limits until it
+     * is passed to {@link #release}.
+     */
     public @Nullable Queued poll() {
         return queue.poll();
     }

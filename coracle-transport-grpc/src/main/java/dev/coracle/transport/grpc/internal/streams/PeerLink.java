@@ -112,7 +112,10 @@ public abstract class PeerLink {
         return queue.add(group, new SendQueue.Queued(message.to(), message, null, size));
     }
 
-    /** Like {@link #send} for a note, which is dropped silently if the queue is full. */
+    /**
+     * Adds a note (auxiliary data) to the next flush, like {@link #send}. The note is dropped silently if the queue is
+     * full.
+     */
     public final boolean sendNote(LocalGroup group, long to, byte[] note) {
         return queue.add(group, new SendQueue.Queued(to, null, note, note.length));
     }
@@ -126,7 +129,7 @@ public abstract class PeerLink {
         });
     }
 
-    /** See {@link SendQueue#forget}. */
+    /** Releases the queue's state for a closed group; see {@link SendQueue#forget}. */
     public final void forget(LocalGroup group) {
         queue.forget(group);
     }

@@ -29,7 +29,10 @@ public interface SendQueue {
     /** Reports a message that cannot be queued. */
     void reject(LocalGroup group, long to);
 
-    /** Ends a series of additions. They can be sent once the serial context has run the result. */
+    /**
+     * Ends a series of additions, and returns a task that makes the added items available for sending. The task must
+     * run in the link's serial context.
+     */
     Runnable handOver();
 
     boolean isEmpty();
@@ -40,13 +43,13 @@ public interface SendQueue {
     /** Drops all items. */
     void clear();
 
-    /** Reports that the connection is lost, unless this period of drops has been reported. */
+    /** Reports the peer as unreachable, unless the current outage has already been reported. */
     void reportUnreachable();
 
     /** Reports that the peer's process has probably ended. */
     void reportRefusedConnection();
 
-    /** Notes that the link has sent everything, so that the next drop is reported again. */
+    /** Records that the link has sent all items, so that the next dropped message is reported again. */
     default void caughtUp() {}
 
     /** Releases what is kept for a group whose inbox was closed. Its queued items are still sent. Thread-safe. */

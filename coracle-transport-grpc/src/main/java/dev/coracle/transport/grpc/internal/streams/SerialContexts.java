@@ -24,7 +24,8 @@ final class SerialContexts {
             LOG.error("node {}: {} failed", Long.toUnsignedString(node), subject, failure);
             try {
                 if (failure instanceof LinkageError) {
-                    // Trying again would fail in the same way, so the node's owner stops it.
+                    // A retry would fail in the same way, so report the failure to the node's owner, which stops the
+                    // node.
                     config.listener.failed(Libraries.explain(failure));
                 }
                 onFailure.run();

@@ -74,10 +74,17 @@ public final class StreamLink extends PeerLink {
     /** Whether the peer has accepted a connection since the last one that could not be established. */
     private boolean wasAccepted;
 
-    /** Whether the next lost connection is redialled without a backoff. False from then on until one is stable again. */
+    /**
+     * Whether the next lost connection is reestablished without a backoff. After one such retry, this is false until a
+     * connection is stable again.
+     */
     private boolean redialsAtOnce = true;
 
-    /** @param source supplies the peer's IP address while the peer has a stream to this node */
+    /**
+     * Creates a link that is not connected yet.
+     *
+     * @param source supplies the peer's IP address while the peer has a stream to this node
+     */
     public StreamLink(
             GrpcSettings config,
             SendQueue queue,
@@ -235,14 +242,17 @@ public final class StreamLink extends PeerLink {
             // Another node may have taken over the peer's IP address, so the next attempt resolves the name again.
             dialer.discard(attempt.target, attempt.channel);
             if (verdict.code() == RefusalCode.RECEIVER) {
-                // That node would go on answering the requests that are meant for the peer.
+                // Drop the request connections too, or the wrong node would keep serving requests meant for the peer.
                 dialer.forget(attempt.target);
             }
             onRefused(attempt, verdict);
         }
     }
 
-    /** Older single members know no hosts, and refuse them only for their group's number. */
+    /**
+     * Improves the message of a refusal from an older single-group member. Such a member does not know about hosts, and
+     * refuses them only because of their group ID.
+     */
     private Verdict explained(Verdict verdict) {
         return config.host && !verdict.isAccepted() && verdict.code() == RefusalCode.GROUP
                 ? Verdict.refused(RefusalCode.GROUP, PeerAdmission.otherSort(false))
@@ -273,7 +283,7 @@ public final class StreamLink extends PeerLink {
             markHealthy();
             redialsAtOnce = true;
             attempt.call.request(1);
-            // An idle link must notice a new generation too.
+            // Run pump() even on an idle link, so that it notices a change of the trusted certificate authorities.
             pump();
         } else {
             onRefused(attempt, reply.verdict());
@@ -324,7 +334,7 @@ public final class StreamLink extends PeerLink {
         if (attempt == current) {
             current = null;
             attempt.end();
-            // A timeout of the connection counts too, which is harmless for a hint.
+            // This also matches a connect timeout, which is harmless because the report is only a hint.
             if (wasAccepted && status.getCause() instanceof ConnectException) {
                 wasAccepted = false;
                 queue.reportRefusedConnection();

@@ -8,8 +8,9 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
 /**
- * Keeps Netty from holding on to an application's class loader through the thread that calls Coracle. Netty leaves
- * thread-local values on that thread, which may be a container's, and keeps exceptions with its stack in static fields.
+ * Keeps Netty from leaking an application's class loader through the thread that calls Coracle. Netty leaves
+ * thread-local values on that thread, which may belong to a container, and keeps exceptions with that thread's stack in
+ * static fields.
  */
 public final class CallerThreads {
     /** Opens a port or a client. */
@@ -19,7 +20,10 @@ public final class CallerThreads {
 
     private CallerThreads() {}
 
-    /** Opens something on a thread of its own, since that initializes most of Netty, and waits for it. */
+    /**
+     * Opens a port or a client on a dedicated thread, and waits for the result. A separate thread is used because
+     * opening initializes most of Netty.
+     */
     public static <T> T open(Opening<T> opening) throws IOException {
         CompletableFuture<T> opened = new CompletableFuture<>();
         Runnable task = () -> {
@@ -45,7 +49,10 @@ public final class CallerThreads {
         }
     }
 
-    /** Works on this thread, and then removes Netty's thread-local values unless the thread had some before. */
+    /**
+     * Runs a task on the calling thread, and then removes Netty's thread-local values unless the thread already had
+     * some.
+     */
     public static <T> T call(Supplier<T> work) {
         // Coracle's own threads end with their member or client, and are faster with Netty's caches.
         boolean keep = Thread.currentThread().getName().startsWith("coracle-") || FastThreadLocal.size() > 0;

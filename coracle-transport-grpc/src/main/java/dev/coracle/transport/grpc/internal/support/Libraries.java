@@ -13,14 +13,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes sure that gRPC and Netty work as the application has assembled them. Their parts may have different versions, of
- * which some work together and some do not, and a single jar has lost their manifests. Unless they are exactly
- * those that Coracle brings, a call is therefore tried.
+ * Verifies that the gRPC and Netty artifacts on the application's class path work together. Their versions may be
+ * mixed, and an uber JAR has lost the manifests that state them. So unless the versions are exactly those that Coracle
+ * depends on, this class makes a test call.
  */
 public final class Libraries {
     private static final long TIMEOUT_SECONDS = 30;
 
-    // Guarded by the class. A check for serving includes that for calling.
+    // Guarded by the class's lock. A successful server check implies a successful client check.
     private static boolean canCall;
     private static boolean canServe;
 
@@ -37,8 +37,8 @@ public final class Libraries {
             return;
         }
         Throwable failure = check(serving);
-        // A server does not tell its caller of a LinkageError. But interceptors of the application may refuse a call
-        // too.
+        // A server does not report a LinkageError to its caller, so other failures count too. They count only with
+        // mixed versions, because the application's interceptors may also reject the call.
         if (failure != null
                 && (linkageErrorIn(failure) != null || LibraryVersions.find().isMixed())) {
             throw explain(failure);
@@ -47,7 +47,10 @@ public final class Libraries {
         canServe = serving;
     }
 
-    /** Runs on a thread of its own, because the libraries' static fields keep the stack on which they are initialized. */
+    /**
+     * Runs the compatibility check, and returns its failure or null. It uses a dedicated thread, because the libraries'
+     * static fields retain the stack on which they are initialized.
+     */
     private static @Nullable Throwable check(boolean serving) {
         CompletableFuture<Void> outcome = new CompletableFuture<>();
         ScheduledThreadPoolExecutor threads =
@@ -61,7 +64,8 @@ public final class Libraries {
             threads.execute(() -> {
                 try {
                     registerBalancer();
-                    // Keeps such a stack, and may otherwise be initialized on a thread of the application.
+                    // Initialize this class here. It retains its initializing stack, and might otherwise be initialized
+                    // on an application thread.
                     Objects.requireNonNull(ImmediateEventExecutor.INSTANCE);
                     if (LibraryVersions.find().areOurs()) {
                         outcome.complete(null);
@@ -79,7 +83,10 @@ public final class Libraries {
         }
     }
 
-    /** gRPC finds its default balancer through a service file, which packers of a single jar overwrite or drop. */
+    /**
+     * Registers gRPC's default load balancer if it is missing. gRPC finds it through a service file, which uber JAR
+     * tools may overwrite or drop.
+     */
     private static void registerBalancer() throws ReflectiveOperationException {
         LoadBalancerRegistry registry = LoadBalancerRegistry.getDefaultRegistry();
         if (registry.getProvider("pick_first") == null) {

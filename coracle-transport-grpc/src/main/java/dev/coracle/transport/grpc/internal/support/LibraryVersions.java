@@ -12,13 +12,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The versions of gRPC's and Netty's parts, as far as they can be found.
+ * The versions of the gRPC and Netty artifacts on the class path, as far as they can be determined.
  *
- * @param grpc by artifact
- * @param netty by artifact
+ * @param grpc the gRPC versions by artifact name
+ * @param netty the Netty versions by artifact name
  */
 record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
-    /** The versions in the pom. */
+    /** The gRPC and Netty versions that Coracle's POM declares. */
     static final String GRPC = "1.85.1";
 
     static final String NETTY = "4.2.17.Final";
@@ -52,7 +52,7 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
             if (type.getModule().isNamed()) {
                 return type.getModule().getDescriptor().rawVersion();
             }
-            // The manifest of a single jar has the application's version.
+            // In an uber JAR, the manifest states the application's version, not the library's.
             boolean singleJar = Objects.equals(
                     type.getProtectionDomain().getCodeSource(),
                     LibraryVersions.class.getProtectionDomain().getCodeSource());
@@ -62,7 +62,7 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
         }
     }
 
-    /** Only this part has its version in its code. */
+    /** Returns the version of {@code grpc-core}, the only artifact that has its version in its code. */
     private static Optional<String> coreVersion() {
         String className = "io.grpc.internal.GrpcUtil";
         try {
@@ -74,7 +74,7 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
         }
     }
 
-    /** Whether both libraries are known to be the ones that Coracle brings. */
+    /** Checks whether both libraries are known to have the versions that Coracle depends on. */
     boolean areOurs() {
         return isGrpcOurs() && Set.copyOf(netty.values()).equals(Set.of(NETTY));
     }
@@ -83,7 +83,10 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
         return grpc.containsKey("grpc-netty") && grpc.values().stream().allMatch(GRPC::equals);
     }
 
-    /** Whether the parts of a library differ. A {@code grpc-netty} without a version counts as the one that Coracle brings. */
+    /**
+     * Checks whether the artifacts of one library have different versions. If the version of {@code grpc-netty} is
+     * unknown, Coracle's own is assumed.
+     */
     boolean isMixed() {
         return isGrpcMixed() || Set.copyOf(netty.values()).size() > 1;
     }
@@ -93,7 +96,7 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
         return !grpc.values().stream().allMatch(transport::equals);
     }
 
-    /** The text of an error: what failed, with which versions, and what to change in the pom. */
+    /** Returns an error message that states what failed, with which versions, and what to change in the POM. */
     String explain(Throwable failure) {
         String found = Stream.concat(grpc.entrySet().stream(), netty.entrySet().stream())
                 .map(part -> part.getKey() + " " + part.getValue())
@@ -104,7 +107,7 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
 
     private String remedy() {
         String grpcBom = isGrpcOurs() ? "" : bom("io.grpc", "grpc-bom", newest(GRPC, grpc));
-        // Any one version of Netty is likely to work once gRPC's parts agree.
+        // Any consistent Netty version is likely to work once the gRPC artifacts all have the same version.
         boolean nettyInDoubt = Set.copyOf(netty.values()).size() > 1
                 || (!isGrpcMixed() && !netty.values().stream().allMatch(NETTY::equals));
         String boms = grpcBom + (nettyInDoubt ? bom("io.netty", "netty-bom", newest(NETTY, netty)) : "");

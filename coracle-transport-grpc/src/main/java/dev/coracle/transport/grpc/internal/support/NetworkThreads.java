@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class NetworkThreads {
     private static final int CALL_THREADS = 4;
 
-    /** A host runs no application code on these threads, and needs fewer. */
+    /** The number of request threads on a host, which needs fewer because it runs no application code on them. */
     private static final int HOST_CALL_THREADS = 2;
 
     private static final int CONTROL_THREADS = 2;
@@ -103,15 +103,15 @@ public final class NetworkThreads {
         }
     }
 
-    /** Why no more calls may be made, or null. */
+    /** Returns the library incompatibility that prevents further calls, or null if there is none. */
     public @Nullable IllegalStateException linkageFailure() {
         return linkageFailure;
     }
 
     /**
-     * Handles the items of one frame, which share their flushes. Called on an event loop.
+     * Processes the items of one frame as a batch that shares its flushes. Called on an event loop.
      *
-     * @param pool null for work that never blocks, which is done at once
+     * @param pool the executor for the work, or null to run non-blocking work immediately
      */
     public void handle(@Nullable Executor pool, int items, Runnable work, Runnable afterwards) {
         if (pool != null) {

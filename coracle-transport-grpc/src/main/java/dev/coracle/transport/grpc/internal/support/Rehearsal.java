@@ -42,7 +42,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** One gRPC call from a channel to a server, within this process and without a socket. */
+/**
+ * Makes one test gRPC call within this process, without a socket, to verify that the gRPC and Netty libraries work
+ * together.
+ */
 final class Rehearsal {
     private static final String SERVICE = "coracle.Rehearsal";
 
@@ -66,9 +69,10 @@ final class Rehearsal {
     private Rehearsal() {}
 
     /**
-     * Completes {@code outcome} with the call's result, and ends as soon as anybody has completed it.
+     * Makes the test call and completes {@code outcome} with its result. Returns as soon as any thread has completed
+     * {@code outcome}.
      *
-     * @param withServer whether gRPC must serve the call too; its client may work although its server does not
+     * @param withServer whether to test gRPC's server too, since its client may work although its server does not
      */
     @SuppressWarnings("deprecation") // Netty 4.1 lacks the replacement.
     static void run(boolean withServer, CompletableFuture<Void> outcome) throws IOException {

@@ -33,7 +33,7 @@ public final class Throttle {
 
     private @Nullable ScheduledFuture<?> refilling;
 
-    /** @param bytesPerSecond the limit, or 0 for none */
+    /** Creates a throttle that allows {@code bytesPerSecond}, or any rate if that is 0. */
     public Throttle(ScheduledExecutorService scheduler, long bytesPerSecond) {
         this.scheduler = scheduler;
         this.bytesPerSecond = bytesPerSecond;

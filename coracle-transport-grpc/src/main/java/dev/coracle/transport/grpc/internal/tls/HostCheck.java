@@ -41,7 +41,10 @@ public final class HostCheck extends ChannelInboundHandlerAdapter {
         });
     }
 
-    /** A trust manager that the application has written may have its own rules for hosts. */
+    /**
+     * Checks whether the credentials leave host name verification to the JDK. An application's custom trust manager may
+     * have its own rules.
+     */
     private static boolean leavesHostsToJdk(ChannelCredentials credentials) {
         if (!(credentials instanceof TlsChannelCredentials tls)) {
             return false;
@@ -59,7 +62,7 @@ public final class HostCheck extends ChannelInboundHandlerAdapter {
             try {
                 CertificateHosts.verify(((SslHandler) tls.handler()).engine().getSession(), host);
             } catch (SSLHandshakeException e) {
-                // Closes the socket below the TLS handler, which would first send what waits in it.
+                // Close the socket directly, because the TLS handler would first send its buffered data.
                 var unused = tls.close();
                 context.fireExceptionCaught(e);
                 return;

@@ -7,8 +7,9 @@ import io.netty.util.ReferenceCountUtil;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Gives a refused caller time to read the TLS alert. Under TLS 1.3 it is already sending by then, so closing at once
- * would reset the connection, and it would see only a broken pipe. Sits between the socket and the TLS handler.
+ * Delays closing a connection so that a refused caller can read the TLS alert. Under TLS 1.3 the caller is already
+ * sending by then, so closing immediately would reset the connection, and the caller would see only a broken pipe. This
+ * handler sits between the socket and the TLS handler.
  */
 final class LingeringClose extends ChannelDuplexHandler {
     private static final long SECONDS = 2;

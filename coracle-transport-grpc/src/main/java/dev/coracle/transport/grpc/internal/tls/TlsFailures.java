@@ -30,7 +30,7 @@ public final class TlsFailures {
                 && ABANDONED.matcher(message(failure)).find();
     }
 
-    /** The explanation, or null if TLS is not the cause. */
+    /** Returns a one-line explanation of a failure, or null if TLS is not its cause. */
     public static @Nullable String describe(@Nullable Throwable failure) {
         if (failure == null || causes(failure).noneMatch(SSLException.class::isInstance)) {
             return null;

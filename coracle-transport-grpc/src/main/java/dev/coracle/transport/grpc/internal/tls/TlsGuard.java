@@ -21,13 +21,16 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches one TLS connection, of gRPC or of frames: reports why it fails, and closes it when the peer's authority is
- * withdrawn. Sits directly after the TLS handler.
+ * Monitors one TLS connection, for gRPC or frames. It reports why the connection fails, and closes it when the peer's
+ * certificate authority is no longer trusted. This handler sits directly after the TLS handler.
  */
 public final class TlsGuard extends ChannelDuplexHandler {
     private static final long CHECK_MILLIS = 1_000;
 
-    /** How long an outgoing connection may still receive replies. It gets no new requests after a withdrawal. */
+    /**
+     * How long an outgoing connection may still receive responses after the peer's certificate authority is revoked. It
+     * gets no new requests in that time.
+     */
     private static final long GRACE_SECONDS = 5;
 
     /** The key exchange that the JDK names to trust managers under TLS 1.3. */
@@ -41,7 +44,10 @@ public final class TlsGuard extends ChannelDuplexHandler {
     private boolean failed;
 
     /**
-     * @param failures gets the first failure of an accepted connection; null for an outgoing one, whose calls report it
+     * Creates a guard for one connection.
+     *
+     * @param failures receives the first failure of an accepted connection; null for an outgoing connection, whose
+     *     calls report failures
      */
     public TlsGuard(SslHandler tls, @Nullable RevocableTrust trust, @Nullable Consumer<Throwable> failures) {
         this.tls = tls;
@@ -74,7 +80,7 @@ public final class TlsGuard extends ChannelDuplexHandler {
                 return;
             } else if (trust != null) {
                 established = true;
-                // A peer that only listens is never checked by a read.
+                // Verify the peer periodically, because a peer that sends nothing never triggers the check on a read.
                 var timer = context.executor()
                         .scheduleWithFixedDelay(
                                 () -> verifyPeer(context), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
@@ -93,7 +99,10 @@ public final class TlsGuard extends ChannelDuplexHandler {
         }
     }
 
-    /** Checks the peer again after a withdrawal. Returns false if the connection must no longer be used. */
+    /**
+     * Verifies the peer's certificate again if a certificate authority has been revoked. Returns false if the
+     * connection must no longer be used.
+     */
     private boolean verifyPeer(ChannelHandlerContext context) {
         if (failed || trust == null || trust.withdrawals() == checkedWithdrawals) {
             return !failed;
@@ -133,7 +142,7 @@ public final class TlsGuard extends ChannelDuplexHandler {
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (maybeReport(context, cause)) {
-            // gRPC would log a stack trace.
+            // Close the connection without passing the exception on, because gRPC would log a stack trace.
             var unused = context.close();
         } else {
             context.fireExceptionCaught(cause);

@@ -18,7 +18,7 @@ import java.util.List;
  * @param noteReceiver likewise, the member for which the notes are meant
  */
 public record Batch(long group, List<Message> messages, List<byte[]> notes, long noteSender, long noteReceiver) {
-    /** A batch that does not name the parties of its notes. */
+    /** Creates a batch that does not name the sender and receiver of its notes. */
     public Batch(long group, List<Message> messages, List<byte[]> notes) {
         this(group, messages, notes, 0, 0);
     }

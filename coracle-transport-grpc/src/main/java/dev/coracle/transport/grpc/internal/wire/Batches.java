@@ -18,7 +18,11 @@ public final class Batches extends Codec<List<Batch>> {
     private final Codec<Batch> codec;
     private final int maxMessages;
 
-    /** @param maxMessages the most messages and notes in a frame; an empty batch counts as one */
+    /**
+     * Creates a codec.
+     *
+     * @param maxMessages the maximum number of messages and notes in a frame; an empty batch counts as one
+     */
     public Batches(Codec<Message> messages, int maxMessages) {
         super(Presence.IMPLICIT);
         this.codec = new Batch.Format(messages, maxMessages);

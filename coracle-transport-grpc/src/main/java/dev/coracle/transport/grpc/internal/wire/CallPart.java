@@ -38,7 +38,10 @@ public record CallPart(
     /** The code of a part that carries a {@link Bundle}. The replies to its requests are numbered from the part's number up. */
     public static final int BUNDLE = 1;
 
-    /** The code that says of a bundle's request that its reply will take long. The reply still follows. */
+    /**
+     * The code of an interim response, which says that a bundled request will take a long time. The real response
+     * follows later.
+     */
     public static final int WAITING = 100;
 
     /** The release action of a part whose memory is not counted. */
@@ -63,7 +66,7 @@ public record CallPart(
         return new CallPart(number, BUNDLE, false, "", NO_BYTES, requests, NO_RELEASE);
     }
 
-    /** The first part of a side that understands bundles. */
+    /** Returns the first part that a side sends to announce its frame limit and its support for bundles. */
     public static CallPart greeting(int maxFrameBytes) {
         return bundle(maxFrameBytes, List.of());
     }
@@ -98,7 +101,7 @@ public record CallPart(
         return code == Status.Code.OK.value();
     }
 
-    /** Whether this part of a caller carries a bundle. */
+    /** Checks whether this part, received from a caller, carries a bundle. */
     public boolean isBundle() {
         return code == BUNDLE;
     }
@@ -135,7 +138,7 @@ public record CallPart(
                     case 3 -> refused = in.bool("CallPart.refused");
                     case 4 -> text = in.string("CallPart.text");
                     case 5 -> {
-                        // As the code of a reply this means CANCELLED, which has no payload.
+                        // In a response the same code means CANCELLED, which has no payload, so there is no ambiguity.
                         if (code == BUNDLE) {
                             bundle = in.message(Bundle.CODEC, "CallPart.payload");
                         } else {

@@ -9,11 +9,11 @@ import dev.coracle.raft.Bytes;
 import java.io.IOException;
 
 /**
- * A request of the framework.
+ * A request from the framework, with its addressing information.
  *
- * @param clusterId the cluster for which it is meant, or 0 if the caller does not know yet
- * @param from the caller's id, or 0 if it has none
- * @param clusterKind what the cluster must run, or empty for anything
+ * @param clusterId the ID of the target cluster, or 0 if the caller does not know it yet
+ * @param from the caller's ID, or 0 if it has none
+ * @param clusterKind the kind of application that the cluster must run, or empty for any
  */
 public record CallRequest(long clusterId, long from, int kind, Bytes payload, String clusterKind) {
     /** A request for a cluster of any kind. */

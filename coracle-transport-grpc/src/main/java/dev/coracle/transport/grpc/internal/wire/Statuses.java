@@ -10,10 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Translates gRPC statuses into texts and exceptions, and holds the status texts that peers recognise. */
 public final class Statuses {
-    /** Begins the refusal of a request for a cluster of another kind. Part of the protocol. */
+    /** The prefix of the error message that refuses a request for a cluster of another kind. Part of the protocol. */
     public static final String OTHER_KIND = "kind: ";
 
-    /** Sent to peers at an orderly shutdown. They compare this text and {@link #STARTING} to choose a log level. */
+    /**
+     * The status message sent to peers at an orderly shutdown. Peers recognize this message and {@link #STARTING} to
+     * choose a log level.
+     */
     public static final String CLOSING = "the node is closing";
 
     public static final String STARTING = "the node is starting";
@@ -29,7 +32,8 @@ public final class Statuses {
     public static CallException toException(Status status, boolean refused, boolean sent, String address) {
         String text = address + ": " + text(status);
         if (refused) {
-            // All versions refuse with this code and these words, which makes them part of the protocol.
+            // All releases use this status code and message prefix for a wrong cluster, so both are part of the
+            // protocol.
             if (status.getCode() == Status.Code.FAILED_PRECONDITION
                     && (text(status).startsWith("cluster: it is ")
                             || text(status).startsWith(OTHER_KIND))) {
