@@ -9,8 +9,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Replaces {@code @FILE} by the arguments in that file, except where it may be a key or a name. Picocli's own expansion applies
- * to every argument, and would read the key {@code @alice} from a file that happens to be called {@code alice}.
+ * Expands each {@code @FILE} argument to the arguments in that file, except where the argument may be a key or a name.
+ * Picocli's own expansion applies to every argument, so it would replace the key {@code @alice} with the contents of a
+ * file that happens to be named {@code alice}.
  */
 final class ArgumentFiles {
     private final List<String> expanded = new ArrayList<>();
@@ -54,7 +55,7 @@ final class ArgumentFiles {
         }
     }
 
-    /** Whether a value may begin with {@code @}. No address does. */
+    /** Checks whether an option or parameter takes free text, which may begin with {@code @}. Addresses never do. */
     private static boolean takesText(ArgSpec value) {
         return Stream.of(value.auxiliaryTypes()).anyMatch(String.class::equals)
                 && !value.paramLabel().contains("HOST:PORT");

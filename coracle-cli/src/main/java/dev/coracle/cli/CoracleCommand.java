@@ -6,7 +6,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The command {@code coracle}: it does nothing itself, its commands do. */
+/** The top-level {@code coracle} command, which only dispatches to its subcommands. */
 @Command(
         name = "coracle",
         header = {
@@ -40,7 +40,7 @@ final class CoracleCommand implements Runnable {
         throw new ParameterException(spec.commandLine(), "Missing command");
     }
 
-    /** Says the version of the build, which the jar's manifest knows. */
+    /** Provides the build's version from the jar's manifest. */
     static final class Version implements CommandLine.IVersionProvider {
         @Override
         public String[] getVersion() {

@@ -16,40 +16,47 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
- * Logging of the command line: to the standard error, so that a command's output can be piped, and written by a thread
- * of its own, so that a slow terminal does not hold up a consensus loop.
+ * Configures logging for the command-line tool. Logs go to standard error, so that a command's output can be piped. A
+ * dedicated thread writes them, so that a slow terminal cannot block a Raft event loop.
  *
- * <p>The queue to that thread is bounded. When it is nearly full it drops what is below WARN; a WARN or an ERROR is never
- * dropped, its caller waits.
+ * <p>The queue to that thread is bounded. When it is nearly full, events below WARN are dropped. WARN and ERROR events
+ * are never dropped; their callers block instead.
  */
 final class Logging {
     private static final int QUEUE_EVENTS = 8192;
     private static final int FLUSH_MILLIS = 5000;
     private static final String TIME = "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} ";
 
-    /** Commands are users' text: a line of theirs must not look like one of the log, nor move a terminal's cursor. */
+    /**
+     * The message pattern. It replaces control characters, so that user-supplied text cannot forge a log line or move
+     * the terminal's cursor.
+     */
     private static final String TEXT = "%replace(%msg){'\\p{Cntrl}', ' '}%n";
 
     private static final String PLAIN = TIME + "%-5level [%thread] %logger{24} - " + TEXT;
     private static final String COLOURED = TIME + "%highlight(%-5level) [%thread] %cyan(%logger{24}) - " + TEXT;
 
-    /** The consensus core: it speaks to its developers, the framework tells what its words mean for a member. */
+    /**
+     * The logger name of the Raft core. Its messages are meant for Coracle's developers; the framework logs what they
+     * mean for a member.
+     */
     private static final String CORE = "dev.coracle.raft";
 
     private Logging() {}
 
     /**
-     * Sets the levels and starts the writer.
+     * Sets the log levels, and starts the thread that writes the log.
      *
-     * @param levels the value of CORACLE_LOG, null when it is not set
-     * @throws IllegalArgumentException if the value has an unknown level; nothing is changed then
+     * @param levels the value of CORACLE_LOG, or null if it is not set
+     * @throws IllegalArgumentException if the value contains an unknown level, in which case nothing is changed
      */
     static void configure(@Nullable String levels) {
         Map<String, Level> byLogger = parse(levels);
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         context.reset();
 
-        // gRPC logs through java.util.logging, which asks its own levels before it hands a record on: they follow ours.
+        // gRPC uses java.util.logging, which applies its own levels before forwarding a record. Keep them in sync with
+        // Logback's.
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
         LevelChangePropagator levelsOfTheJdk = new LevelChangePropagator();
@@ -81,17 +88,17 @@ final class Logging {
         OutOfMemory outOfMemory = new OutOfMemory();
         context.addTurboFilter(outOfMemory);
         Thread.setDefaultUncaughtExceptionHandler(outOfMemory);
-        context.start(); // It does nothing but allow stop() to stop again.
+        context.start(); // This only allows stop() to work again.
 
         context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(queue);
         byLogger.forEach((name, level) -> context.getLogger(name).setLevel(level));
     }
 
     /**
-     * Changes what is logged from now on.
+     * Changes the log levels at run time.
      *
-     * @param levels as CORACLE_LOG has them
-     * @throws IllegalArgumentException if there is an unknown level; nothing is changed then
+     * @param levels the levels, in the syntax of CORACLE_LOG
+     * @throws IllegalArgumentException if a level is unknown, in which case nothing is changed
      */
     static void setLevels(String levels) {
         Map<String, Level> byLogger = parse(levels);
@@ -105,15 +112,15 @@ final class Logging {
         byLogger.forEach((name, level) -> context.getLogger(name).setLevel(level));
     }
 
-    /** Writes out what is queued and ends the writer. */
+    /** Flushes the queued log events, and stops the thread that writes them. */
     static void stop() {
         ((LoggerContext) LoggerFactory.getILoggerFactory()).stop();
     }
 
     /**
-     * The levels by logger that {@code text} asks for, on top of the defaults: INFO for Coracle, ERROR for its core, WARN
-     * for all else. A level alone is Coracle's with its core; {@code root=LEVEL} is everybody's. Later items win over
-     * earlier ones.
+     * Parses a log level specification into a level for each logger. The defaults are INFO for Coracle, ERROR for its
+     * Raft core, and WARN for everything else. A bare level applies to Coracle including its core, and
+     * {@code root=LEVEL} applies to all loggers. Later items override earlier ones.
      */
     static Map<String, Level> parse(@Nullable String text) {
         Map<String, Level> levels = new LinkedHashMap<>();
@@ -135,7 +142,7 @@ final class Logging {
     }
 
     private static Level level(String item, int equals) {
-        // Logback's own parser takes what it does not know for DEBUG.
+        // Pass null as the default, because Logback would otherwise treat an unknown level as DEBUG.
         Level level = Level.toLevel(item.substring(equals + 1).strip(), null);
         if (level == null || equals == 0) {
             throw new IllegalArgumentException("log levels: \"" + item
@@ -145,7 +152,10 @@ final class Logging {
         return level;
     }
 
-    /** Whether the standard error takes colours. No JDK can tell, so the launcher says it. */
+    /**
+     * Checks whether standard error supports colors. The JDK cannot detect this, so the launcher script sets a system
+     * property.
+     */
     private static boolean isColoured() {
         return Boolean.getBoolean("coracle.colour");
     }

@@ -84,7 +84,8 @@ public final class Main {
             COMMANDS.forEach((name, command) -> program.addSubcommand(name, command.get()));
             program.addSubcommand(new AutoComplete.GenerateCompletion());
         } else {
-            // Loading the options of all commands would take longer than most commands run.
+            // Register only the requested command. Loading the options of all commands would take longer than most
+            // commands run.
             program.addSubcommand(arguments[0], wanted.get());
         }
         program.setOut(out)
@@ -109,7 +110,7 @@ public final class Main {
         }
     }
 
-    /** Prints the error without the whole usage, which would scroll it out of sight. */
+    /** Prints an argument error without the full usage text, which would scroll the error off the screen. */
     private static int onWrongArguments(CommandLine.ParameterException failure, String[] ignored) {
         CommandLine.Model.CommandSpec command = failure.getCommandLine().getCommandSpec();
         PrintWriter err = failure.getCommandLine().getErr();

@@ -14,12 +14,12 @@ import org.slf4j.Marker;
 import picocli.CommandLine;
 
 /**
- * Ends the process when its memory is exhausted: whatever thread hears of that, others have lost work by then, and the
- * process would live on and answer nothing. An {@link OutOfMemoryError} that nobody catches comes here, and so does one
- * that is logged, which is what web servers and gRPC do with errors of the code that they call.
+ * Halts the process when it runs out of memory. By the time one thread sees the error, others may have lost work, and
+ * the process would stay alive but unresponsive. This class handles both an uncaught {@link OutOfMemoryError} and a
+ * logged one, because web servers and gRPC catch and log the errors of the code that they call.
  */
 final class OutOfMemory extends TurboFilter implements Thread.UncaughtExceptionHandler {
-    /** Made before there is no memory for it. */
+    /** The error message, encoded in advance because no memory may be available when it is needed. */
     private static final byte[] LAST_WORDS =
             "coracle: out of memory. Start it again with a larger heap, for example with JAVA_TOOL_OPTIONS=-Xmx2g\n"
                     .getBytes(StandardCharsets.US_ASCII);
@@ -55,9 +55,9 @@ final class OutOfMemory extends TurboFilter implements Thread.UncaughtExceptionH
                 try {
                     STANDARD_ERROR.write(LAST_WORDS);
                 } catch (IOException e) {
-                    // Nobody reads it. The status tells, too.
+                    // Standard error cannot be written. The exit status still reports the failure.
                 }
-                // No hook and no other thread can be trusted to come to its end.
+                // Halt instead of exiting, because shutdown hooks and other threads may never finish without memory.
                 Runtime.getRuntime().halt(CommandLine.ExitCode.SOFTWARE);
             }
             cause = cause.getCause();

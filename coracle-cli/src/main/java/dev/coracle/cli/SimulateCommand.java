@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The command {@code simulate}: clusters under every fault, a world for each seed. */
+/** The {@code simulate} command, which runs simulated clusters under random faults, one simulation per seed. */
 @Command(
         name = "simulate",
         description = {
@@ -130,7 +130,7 @@ final class SimulateCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec;
 
-    // Guarded by this while the seeds run.
+    // Guarded by "this" while simulations are running.
     private final Totals totals = new Totals();
     private long failed;
     private long toldNanos;
@@ -157,10 +157,10 @@ final class SimulateCommand implements Callable<Integer> {
 
         Simulation<?, ?, ?> simulation = chosenSimulation().hosts(nodes);
         if (System.getenv("CORACLE_LOG") == null) {
-            // Nodes that fail, and say why, are what simulations are made of.
+            // Turn off Coracle's logging, because members constantly fail and log errors in a simulation.
             ((Logger) LoggerFactory.getLogger("dev.coracle")).setLevel(Level.OFF);
         } else {
-            // Members log only in a simulation with a diary.
+            // Install an empty trace listener, because simulated members log only if one is set.
             simulation = simulation.diary(line -> {});
         }
         PrintWriter out = spec.commandLine().getOut();
@@ -277,7 +277,7 @@ final class SimulateCommand implements Callable<Integer> {
                 + (operationNumbers.equals("all") ? "" : " --only-operations \"" + operationNumbers + "\"");
     }
 
-    /** What decides about a seed's world besides the seed. */
+    /** Returns the command-line options that determine a simulation, apart from the seed. */
     private String options() {
         String options = (store ? " --store" : "")
                 + (disk ? " --disk" : "")
@@ -293,7 +293,7 @@ final class SimulateCommand implements Callable<Integer> {
                         + String.join(",", faults.stream().map(Fault::name).toList());
     }
 
-    /** What happened in all worlds together. */
+    /** The statistics of all simulations, summed over the seeds. */
     private static final class Totals {
         private long seeds;
         private Duration time = Duration.ZERO;

@@ -1,4 +1,4 @@
-/** The command line: one class a command, {@link dev.coracle.cli.Main} in front of them. */
+/** The command-line tool. Each command is one class, and {@link dev.coracle.cli.Main} is the entry point. */
 @NullMarked
 package dev.coracle.cli;
 

@@ -28,8 +28,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes backups during the faults, restores each into a memstore of its own, and compares it with what was acknowledged before
- * it began. Keys that are written once must be there; the keys that clients share enter the history as linearizable reads.
+ * Takes backups during the faults, restores each into a separate memstore (the example key-value server), and checks it
+ * against the writes acknowledged before the backup began. Keys that are written once must be present. The values of
+ * shared keys are added to the history as linearizable reads.
  */
 final class Backups implements AutoCloseable {
     private static final int MEAN_PAUSE_MILLIS = 3_000;
@@ -51,7 +52,10 @@ final class Backups implements AutoCloseable {
     private final AtomicInteger compared = new AtomicInteger();
     private final AtomicInteger refused = new AtomicInteger();
 
-    /** What was wrong with the last backup, whose files are kept. No other one follows it. */
+    /**
+     * The problem found in the last backup, or null. After a problem, the backup's files are kept and no more backups
+     * are taken.
+     */
     private volatile @Nullable String fault;
 
     Backups(Torture.Options options, List<Member> members, Clients clients, Recorder recorder) {
@@ -74,7 +78,7 @@ final class Backups implements AutoCloseable {
         thread.start();
     }
 
-    /** Begins no further backup, once one has been compared with acknowledged writes. */
+    /** Stops taking backups, as soon as at least one has been checked against acknowledged writes. */
     void finish() {
         finishing.countDown();
     }
@@ -83,7 +87,7 @@ final class Backups implements AutoCloseable {
         return !thread.isAlive();
     }
 
-    /** The result. */
+    /** Returns the result of the backup checks. */
     Torture.Check check() {
         String wrong = isFinished() ? fault : "the last one did not end in time";
         return new Torture.Check(
@@ -143,7 +147,7 @@ final class Backups implements AutoCloseable {
         complete.incrementAndGet();
     }
 
-    /** All entries of a memstore that begins with the backup. */
+    /** Restores the backup into a new memstore, and returns all of its entries. */
     private Map<Long, Web.Answer> restore()
             throws IOException, StartException, StorageException, ShellException, InterruptedException {
         try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {

@@ -11,12 +11,12 @@ import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 
-/** A bank whose accounts are open, and whose customers send requests. */
+/** A running bank workload: its accounts are open, and its customers are sending requests. */
 record BankLoad(Runnable stop, BankLoad.Audit audit) {
     private static final int IN_FLIGHT = 2;
 
     interface Audit {
-        /** Ends the load, checks the money and the events, and returns the number of bookings. */
+        /** Stops the load, checks the balances and the events, and returns the number of bookings. */
         long run() throws IOException, InterruptedException, ExecutionException;
     }
 

@@ -7,10 +7,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes blocking calls, and keeps their history. For all threads.
+ * Makes blocking calls, and records them in a history for the linearizability check. Thread-safe.
  *
- * @param <I> the inputs of a model
- * @param <O> its outputs
+ * @param <I> the input type of the model
+ * @param <O> the output type of the model
  */
 final class Calls<I, O extends @Nullable Object> {
     private final History<I, O> history = new History<>();
@@ -20,7 +20,7 @@ final class Calls<I, O extends @Nullable Object> {
         this.nanoClock = nanoClock;
     }
 
-    /** Makes a call. A failure of the cluster is part of the history, and is not thrown. */
+    /** Makes a call and records its outcome. A cluster failure is recorded in the history instead of being thrown. */
     void make(String client, I input, Supplier<O> call) {
         int operation = invoke(client, input);
         try {
@@ -46,7 +46,7 @@ final class Calls<I, O extends @Nullable Object> {
         }
     }
 
-    /** What there is to be judged, once nobody calls any more. */
+    /** Returns the recorded history. Call this method only after all calls have finished. */
     synchronized History<I, O> history() {
         return history;
     }

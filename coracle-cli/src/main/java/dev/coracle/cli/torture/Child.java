@@ -13,20 +13,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process that takes orders on its standard input and reports on its standard output, a line each. It ends when its input
- * does, so also when this process is killed.
+ * A child process that reads commands from its standard input and writes reports to its standard output, one per line.
+ * It exits when its input is closed, and therefore also when this process is killed.
  */
 final class Child {
     private final String name;
     private final List<String> command;
     private final Path log;
     private final Consumer<String> onReport;
-    /** Also read by the shutdown hook. Null while it is not meant to run. */
+    /** The running process, or null while it is not supposed to run. The shutdown hook also reads this field. */
     private volatile @Nullable Process process;
 
     private volatile CompletableFuture<?> reading = CompletableFuture.completedFuture(true);
 
-    /** A process that is not started yet. Its log is in {@code folder}, and a thread of its own calls {@code onReport}. */
+    /**
+     * Creates the child without starting it. Its log file is in {@code folder}. A dedicated thread passes each report
+     * to {@code onReport}.
+     */
     Child(String name, List<String> command, Path folder, Consumer<String> onReport) {
         this.name = name;
         this.command = List.copyOf(command);
@@ -38,7 +41,7 @@ final class Child {
         return name;
     }
 
-    /** Starts it, for the first time or again. */
+    /** Starts or restarts the child process. */
     void start() throws IOException {
         Process started = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
@@ -55,7 +58,7 @@ final class Child {
         }
     }
 
-    /** Throws if it has ended without being killed. */
+    /** Throws if the child process has exited without being killed. */
     void requireAlive() throws IOException {
         Process current = process;
         if (current != null && !current.isAlive()) {
@@ -70,12 +73,12 @@ final class Child {
         input.flush();
     }
 
-    /** Makes it stand still. */
+    /** Suspends the child process with SIGSTOP. */
     void pause() throws ShellException, InterruptedException {
         Shell.signal("STOP", running().pid());
     }
 
-    /** Lets it go on. */
+    /** Resumes the child process with SIGCONT. */
     void resume() throws ShellException, InterruptedException {
         Shell.signal("CONT", running().pid());
     }
@@ -84,18 +87,18 @@ final class Child {
         return Objects.requireNonNull(process, name);
     }
 
-    /** Sends SIGKILL. */
+    /** Kills the child process with SIGKILL, and waits for it to exit. */
     void kill() {
         Process current = process;
         process = null;
         if (current != null) {
-            // Process.destroyForcibly would close the pipe, with the last reports in it.
+            // Use the handle, because Process.destroyForcibly would close the pipe and lose the last reports.
             current.toHandle().destroyForcibly();
             current.onExit().join();
         }
     }
 
-    /** Waits until all that a killed process has reported is passed on. */
+    /** Waits until all reports of a killed process have been passed to the callback. */
     void awaitReports() {
         reading.join();
     }

@@ -14,9 +14,9 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients that write and read through all members at once, one request at a time each, and never send a write again. They
- * share a few keys for some seconds and then take others, so that what has to be judged together stays small; every fifth
- * write is the only one that its key ever gets.
+ * Concurrent clients that write and read through all members. Each client sends one request at a time and never retries
+ * a write. The clients share a few keys and switch to new ones every few seconds, which keeps each key's history small
+ * enough to check. Every fifth write goes to a fresh key that is never written again.
  */
 final class Clients {
     private static final int COUNT = 6;
@@ -26,7 +26,10 @@ final class Clients {
     private static final int RECENT = 200;
     private static final int MEAN_PAUSE_MILLIS = 8;
     private static final int AFTER_REFUSAL_MILLIS = 40;
-    /** Most do not wait longer than an election takes, mostly; some wait as long as a member tries, and so hear of it. */
+    /**
+     * The request timeout of most clients, which is about as long as a typical election. The "patient" clients instead
+     * wait as long as a member keeps trying, so they receive its error response.
+     */
     private static final Duration PATIENCE = Duration.ofMillis(1_500);
 
     private static final int PATIENT_CLIENTS = 2;
@@ -45,11 +48,12 @@ final class Clients {
     /** How a client's writes and linearizable reads reach the cluster. */
     @FunctionalInterface
     interface Route {
-        /** Writes a value, or reads if it is null. The route may ignore the member. */
+        /**
+         * Writes {@code value}, or reads the key if {@code value} is null. An implementation may ignore {@code member}.
+         */
         Web.Answer send(Member member, long key, @Nullable String value) throws InterruptedException;
     }
 
-    /** Clients that do nothing yet. */
     Clients(List<Member> members, Recorder recorder) {
         this.members = members;
         this.recorder = recorder;
@@ -62,9 +66,10 @@ final class Clients {
     }
 
     /**
-     * Begins.
+     * Starts the client threads.
      *
-     * @param outside opens a route with a timeout, for two of three clients; null if all use the members' web API
+     * @param outside opens a route with the given timeout, which two out of three clients use; null if all clients use
+     *     the members' web API
      */
     void start(long seed, @Nullable Function<Duration, Route> outside) {
         SplittableRandom random = new SplittableRandom(seed);
@@ -81,7 +86,7 @@ final class Clients {
         }
     }
 
-    /** Ends, once each has its answer or has stopped waiting for it. */
+    /** Stops the clients, and waits until each has received its last response or timed out. */
     void stop() throws InterruptedException {
         isOver = true;
         for (Thread thread : threads) {
@@ -92,13 +97,13 @@ final class Clients {
         }
     }
 
-    /** The keys that all clients write at the moment. */
+    /** Returns the keys that all clients currently share. */
     List<Long> sharedKeys() {
         long first = (System.nanoTime() - beginNanos) / EPOCH.toNanos() * SHARED_KEYS;
         return LongStream.range(first, first + SHARED_KEYS).boxed().toList();
     }
 
-    /** A write of a fresh key through a member. */
+    /** Writes a fresh key through a member. The key is never written again. */
     Outcome writeOnce(String client, Member member) throws InterruptedException {
         return writeOnce(client, through(patient), member);
     }
@@ -111,14 +116,14 @@ final class Clients {
         return outcome;
     }
 
-    /** A write. */
+    /** Writes a value, and records the outcome in the history. */
     private Outcome write(String client, Route route, Member member, long key, String value)
             throws InterruptedException {
         int operation = recorder.write(client, key, value);
         return recorder.written(operation, route.send(member, key, value));
     }
 
-    /** A linearizable read. */
+    /** Reads a key linearizably, and records the outcome in the history. */
     Web.Answer read(String client, Member member, long key) throws InterruptedException {
         return read(client, through(patient), member, key);
     }
@@ -157,12 +162,13 @@ final class Clients {
             try {
                 while (!isOver) {
                     Outcome outcome = act(members.get(random.nextInt(members.size())));
-                    // What is refused at once would be most of the history otherwise.
+                    // Back off after a refusal. Otherwise requests that are refused immediately would dominate the
+                    // history.
                     Thread.sleep((outcome == Outcome.FAILED ? AFTER_REFUSAL_MILLIS : 0)
                             + random.nextInt(2 * MEAN_PAUSE_MILLIS));
                 }
             } catch (InterruptedException e) {
-                // Nobody interrupts them but a JVM that ends.
+                // Client threads are interrupted only when the JVM shuts down.
             } catch (RuntimeException | Error e) {
                 failure = e;
             }

@@ -13,13 +13,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
-/** One connected process with a long queue at one lock, and with many watches of ranges in which nothing happens. */
+/**
+ * A workload in which one store client has thousands of waiters queued on one lock, and thousands of watches on key
+ * ranges that never change.
+ */
 final class Crowd implements AutoCloseable {
     private static final String LOCK = "crowd";
     private static final int WAITERS = 2000;
     private static final int WATCHES = 5000;
 
-    /** Slows the handovers down, so that the history of a small heap still reaches back to a paused watcher. */
+    /**
+     * How long each waiter holds the lock. This slows down the writes, so that even with a small heap the store's
+     * change history is long enough for a paused watcher.
+     */
     private static final int HOLD_MILLIS = 20;
 
     private final Store store;
@@ -36,7 +42,8 @@ final class Crowd implements AutoCloseable {
     void start() {
         long from = StoreClients.revision(store) + 1;
         for (int i = 0; i < WATCHES; i++) {
-            // The ends have no common prefix, so only a search by range tells that no event concerns the watch.
+            // The range's bounds have no common prefix, so the store needs a range search to see that no event matches
+            // this watch.
             Span range = new Span(ByteString.copyFromUtf8("x" + i), ByteString.copyFromUtf8("y"));
             watches.add(store.keys().watch(range, from, events -> {}));
         }
@@ -55,7 +62,7 @@ final class Crowd implements AutoCloseable {
                 handovers.incrementAndGet();
             }
         } catch (HoldLostException e) {
-            // The members were away for longer than the lease. The waiter queues again.
+            // The members were unavailable for longer than the lease TTL. The waiter joins the queue again.
         }
     }
 
@@ -63,7 +70,11 @@ final class Crowd implements AutoCloseable {
         return handovers.get();
     }
 
-    /** @param moves whether the lock was still handed over after the last fault */
+    /**
+     * Checks that the waiters and watches have survived the faults.
+     *
+     * @param moves whether the lock was still being handed over after the last fault
+     */
     Check outlastsTheFaults(boolean moves) {
         List<String> violations = new ArrayList<>(moves ? List.of() : List.of("the queue stands still"));
         Stream.concat(waiters.stream().map(Repeated::ended), watches.stream().map(Watch::ended))

@@ -4,29 +4,38 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What the holders have reported, sorted by what judges it. For all threads. */
+/** Collects the reports of the lock-holder processes, and passes each to the check that evaluates it. Thread-safe. */
 final class Evidence {
-    /** The first word of a report. Moments are those of {@link System#nanoTime}, which a machine's processes share. */
+    /**
+     * The type of a report, which is its first word. Times come from {@link System#nanoTime}, which all processes on a
+     * machine share.
+     */
     enum Report {
-        /** A name, a token, and two moments between which the hold was valid. */
+        /**
+         * A hold was valid during an interval. The arguments are the lock name, the fencing token, and the start and
+         * end times.
+         */
         VALID,
-        /** A name, a token, and the moment at which the hold began. */
+        /**
+         * A holder wrote to the protected resource. The arguments are the lock name, the fencing token, and the time
+         * when the hold began.
+         */
         WRITE,
-        /** A name and a token. */
+        /** A holder has stalled before its write. The arguments are the lock name and the fencing token. */
         STALLED,
-        /** The first revision of a new watch. */
+        /** A new watch has started. The argument is its first revision. */
         WATCHING,
-        /** A revision and the hash of its events. */
+        /** A watch received events. The arguments are the revision and the hash of its events. */
         EVENTS
     }
 
     final Holds holds = new Holds();
     final Resources resources = new Resources();
     final Watchers watchers = new Watchers();
-    /** The tokens with which holders stall, by holder. */
+    /** The fencing token of each holder that has stalled, by holder name. */
     private final Map<String, Long> stalled = new ConcurrentHashMap<>();
 
-    /** Takes a line of a {@link HolderProgram}. */
+    /** Processes one report line from a {@link HolderProgram}. */
     void add(String holder, String line) {
         String[] words = line.split(" ", -1);
         switch (Report.valueOf(words[0])) {
@@ -46,7 +55,7 @@ final class Evidence {
         return stalled.containsKey(holder);
     }
 
-    /** The token with which a holder stalls, once. */
+    /** Removes and returns the fencing token with which a holder has stalled. */
     long takeStalled(String holder) {
         return Objects.requireNonNull(stalled.remove(holder), holder);
     }

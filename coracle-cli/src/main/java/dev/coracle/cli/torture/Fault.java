@@ -1,38 +1,40 @@
 package dev.coracle.cli.torture;
 
-/** What is done to members. */
+/** The faults that the torture test injects into member processes. */
 enum Fault {
-    /** SIGKILL; started again after a while. */
+    /** Kills a member with SIGKILL, and restarts it after a while. */
     KILL(100, 3_000),
-    /** SIGKILL for all at once. */
+    /** Kills all members simultaneously with SIGKILL. */
     KILL_ALL(50, 1_000),
-    /** SIGSTOP, for longer than an election takes; then SIGCONT. */
+    /** Suspends a member with SIGSTOP for longer than an election takes, and then resumes it with SIGCONT. */
     PAUSE(2_200, 6_000),
-    /** All that its disk was not told to sync is gone, and so is the process. */
+    /** Cuts a member's power: its process is killed, and its disk loses all unsynced writes. */
     POWER(50, 2_000),
-    /** The same for all at once. */
+    /** Cuts the power of all members simultaneously, so that their disks lose all unsynced writes. */
     POWER_ALL(50, 1_000),
-    /** Its disk has no byte left for a while. */
+    /** Fills a member's disk completely for a while. */
     FULL_DISK(3_000, 8_000),
-    /** It is killed while its disk is full, and started while it still is: it may refuse then, until there is room. */
+    /** Kills and restarts a member while its disk is full. The member may refuse to start until space is freed. */
     KILL_FULL(2_000, 5_000),
-    /** The next sync of each of its threads fails, those after it do not. */
+    /** Makes the next sync of each of a member's threads fail with EIO. Later syncs succeed. */
     EIO(4_000, 6_000),
-    /** It and another one lose all that they send to each other. */
+    /** Drops all traffic between two members, in both directions. */
     CUT(1_500, 6_000),
-    /** What it sends to another one is lost. */
+    /** Drops the traffic from one member to another, in that direction only. */
     ONE_WAY(1_500, 6_000),
-    /** It and all others lose what they send to each other. */
+    /** Drops all traffic between one member and all other members. */
     ISOLATE(1_500, 6_000),
-    /** Its connections break, those of clients too. */
+    /** Resets all connections of a member, including those of clients. */
     RESET(0, 0),
-    /** What it sends leaves at 512 kbit a second. */
+    /** Limits a member's outgoing traffic to 512 kbit/s. */
     SLOW_LINK(2_000, 5_000),
-    /** Each of its syncs takes 300 ms longer. */
+    /** Delays each of a member's syncs by 300 ms. */
     SLOW_SYNC(2_000, 5_000),
-    /** It is killed, and comes back with an empty directory. */
+    /** Kills a member, and restarts it with an empty data directory. */
     REPLACE(100, 2_000),
-    /** It is killed, and comes back with damage in each file of one group. After a while it is replaced. */
+    /**
+     * Kills a member, corrupts each file of one of its groups, and restarts it. The member is replaced after a while.
+     */
     DAMAGE(6_000, 9_000);
 
     final int minHoldMillis;
@@ -43,27 +45,27 @@ enum Fault {
         this.maxHoldMillis = maxHoldMillis;
     }
 
-    /** Whether it strikes all members at once. */
+    /** Checks whether this fault affects all members simultaneously. */
     boolean isOfAll() {
         return this == KILL_ALL || this == POWER_ALL;
     }
 
-    /** Whether it destroys a member's data, so that all others must have theirs. */
+    /** Checks whether this fault destroys a member's data, which is safe only if all other members are intact. */
     boolean destroysData() {
         return this == REPLACE || this == DAMAGE;
     }
 
-    /** Whether it is done to hosts only. */
+    /** Checks whether this fault applies only to multi-group hosts. */
     boolean needsHosts() {
         return this == SLOW_SYNC || destroysData();
     }
 
-    /** Whether it needs file systems that can lose their power. */
+    /** Checks whether this fault needs file systems that can simulate a power cut. */
     boolean isOfPower() {
         return this == POWER || this == POWER_ALL;
     }
 
-    /** Whether it needs members to be on networks of their own. */
+    /** Checks whether this fault needs each member to be in its own network namespace. */
     boolean isOfLinks() {
         return this == CUT || this == ONE_WAY || this == ISOLATE || this == RESET || this == SLOW_LINK;
     }

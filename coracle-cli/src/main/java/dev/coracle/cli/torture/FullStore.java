@@ -17,8 +17,8 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 
 /**
- * Fills a store whose members have less heap than its limits would need, sends one of them the full state as a snapshot, and
- * empties the store again. A member that runs out of memory ends its process, and with it the run.
+ * Fills a store whose members have less heap than the store's limits would require, sends one member the full state as
+ * a snapshot, and empties the store again. A member that runs out of memory exits, which fails the run.
  */
 final class FullStore {
     private static final String PREFIX = "fill/";
@@ -35,7 +35,7 @@ final class FullStore {
     private final boolean expires;
     private long keys;
 
-    /** The seed chooses the shape of the data. */
+    /** Creates the test. The seed determines the sizes of the data that is written. */
     FullStore(StoreProcesses processes, Store store, long seed) {
         this.processes = processes;
         this.store = store;
@@ -70,7 +70,7 @@ final class FullStore {
         return Check.of("a full heap refuses growth, and only that", keysWhenFull, shape, violations);
     }
 
-    /** Sends some writes at once. Returns false if the store has refused one as full. */
+    /** Sends several concurrent writes. Returns false if the store refused one because it is full. */
     private boolean grows() {
         List<CompletableFuture<?>> writes = Stream.<CompletableFuture<?>>generate(this::write)
                 .limit(WRITES_AT_ONCE)
@@ -92,7 +92,10 @@ final class FullStore {
         return store.keys().txn(Op.all(puts));
     }
 
-    /** Waits for a write. A failure of the cluster is no refusal, and any other failure is thrown. */
+    /**
+     * Waits for a write, and returns whether the store refused it as full. Returns false after a cluster failure, and
+     * rethrows any other failure.
+     */
     private static boolean isRefusedAsFull(CompletableFuture<?> write) {
         try {
             write.join();

@@ -9,11 +9,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
-/** Puts the verdict on a history into a report. */
+/** Converts the result of a history check into a line of the torture report. */
 final class Histories {
     private Histories() {}
 
-    /** The check of a result. The wrong part of a history is printed, and drawn in the file {@code picture}. */
+    /**
+     * Converts a history check's result into a report entry. If the history is invalid, prints the offending part and
+     * draws it in the file {@code picture}.
+     */
     static Check judge(String what, CheckResult<?, ?> result, Path picture, Consumer<String> out) throws IOException {
         String found = result.toString();
         if (result.wrongPart().isPresent()) {

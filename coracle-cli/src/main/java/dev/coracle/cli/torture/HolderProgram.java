@@ -16,11 +16,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a holder's process runs. It contends for a lock and an election, writes to their resources while it holds them, and
- * watches all keys. {@link Evidence} reads its reports.
+ * The program of a lock-holder process. It competes for a lock and an election, writes to the resources that they
+ * protect while it holds them, and watches all keys. {@link Evidence} reads its reports.
  *
- * <p>The name of the lock or the election is an order to stall there: between finding its hold valid and writing. That is
- * where a pause does harm. The order {@link #GO} ends the stall.
+ * <p>Sending this process the name of the lock or the election makes it stall between validating that hold and writing,
+ * which is where a pause is dangerous. The command {@link #GO} ends the stall.
  */
 final class HolderProgram {
     static final String LOCK = "lock";
@@ -40,7 +40,7 @@ final class HolderProgram {
         this.out = out;
     }
 
-    /** Runs until the orders end, or throws what a contender or the watch has failed with. */
+    /** Runs until the command input ends. Throws if the lock thread, the election thread or the watch fails. */
     static void run(List<String> addresses, BufferedReader orders, Consumer<String> out) {
         try (Store store = Store.builder().leaseTtl(LEASE).connect(client -> client.addresses(addresses))) {
             HolderProgram holder = new HolderProgram(store, out);
@@ -65,7 +65,7 @@ final class HolderProgram {
         try (Hold hold = store.lock(LOCK).acquire()) {
             use(LOCK, hold);
         } catch (HoldLostException e) {
-            // The store has logged it, and the resource has refused what came too late.
+            // The hold was lost. The store has logged the loss, and the resource has refused any late write.
         }
     }
 
@@ -93,7 +93,10 @@ final class HolderProgram {
         }
     }
 
-    /** A hold never becomes valid again, so one that is valid now was so from its beginning to the moment before asking. */
+    /**
+     * Checks whether a hold is valid, and if so reports the interval. A lost hold never becomes valid again, so a valid
+     * hold has been valid ever since it began.
+     */
     private boolean isValid(String name, Hold hold, long beginNanos) {
         long beforeNanos = System.nanoTime();
         boolean valid = hold.isValid();
@@ -107,7 +110,8 @@ final class HolderProgram {
         try {
             Thread.sleep(WORK_MILLIS);
         } catch (InterruptedException e) {
-            // The election has noticed its loss. Like a write that is already under way, this one goes on.
+            // The election was lost and interrupted this thread. Continue with the write, as if it were already in
+            // flight.
         }
     }
 

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** When the holds of locks and elections were valid, and when holders died. For all threads. */
+/** Records when each hold of a lock or an election was valid, and when holders were killed. Thread-safe. */
 final class Holds {
     private record Hold(String name, String holder, long token, long beginNanos) {
         @Override
@@ -23,12 +23,15 @@ final class Holds {
     private final Map<Hold, Long> validUntilNanos = new HashMap<>();
     private final List<Death> deaths = new ArrayList<>();
 
-    /** A hold was valid from its beginning until a moment. */
+    /** Records that a hold was valid from {@code beginNanos} to {@code untilNanos}. */
     synchronized void valid(String name, String holder, long token, long beginNanos, long untilNanos) {
         validUntilNanos.merge(new Hold(name, holder, token, beginNanos), untilNanos, Math::max);
     }
 
-    /** A holder was killed with its hold. Somebody else must have the lock within the time that is allowed. */
+    /**
+     * Records that a holder was killed while it held a lock. Another holder must acquire the lock within
+     * {@code allowed}.
+     */
     synchronized void died(String name, long token, long nanos, Duration allowed) {
         deaths.add(new Death(name, token, nanos, allowed));
     }

@@ -22,9 +22,12 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
-/** What a run has in addition if its members are hosts: clients outside of them, a bank, and checks of their shared logs. */
+/**
+ * The additional parts of a torture run whose members are multi-group hosts: remote clients, a bank workload, and
+ * checks of the hosts' shared logs.
+ */
 final class Hosts implements AutoCloseable {
-    /** The option of {@code torture} that makes it a host. The host's arguments follow. */
+    /** The option that makes the {@code torture} command run as a host process. The host's arguments follow it. */
     static final String AS_HOST = "--as-host";
 
     private static final int MAX_CONNECT_TRIES = 10;
@@ -48,7 +51,10 @@ final class Hosts implements AutoCloseable {
         events = new Events(eventFile);
     }
 
-    /** The options of each host, once all have their addresses. With them, a host that has lost its files replaces itself. */
+    /**
+     * Returns the command-line options for each host. Call this after all hosts have addresses. With these options, a
+     * host that has lost its files replaces itself automatically.
+     */
     List<String> memberOptions() {
         return List.of(
                 HostProgram.FOUNDERS,
@@ -68,7 +74,7 @@ final class Hosts implements AutoCloseable {
         return members.stream().map(member -> member.process().raftAddress()).toList();
     }
 
-    /** Opens a {@link HostClient}, which chooses the hosts by itself. */
+    /** Opens a route through a {@link HostClient}, which chooses the hosts automatically. */
     Clients.Route connect(Duration timeout) {
         HostClient client = open(timeout);
         for (int tries = 1; ; tries++) {
@@ -80,7 +86,7 @@ final class Hosts implements AutoCloseable {
                 ShardedMap map = ShardedMap.of(client, options.isOnDisk());
                 return (member, key, value) -> map.send(key, value);
             } catch (RaftException late) {
-                // A client's first request loads its classes, which on a busy machine takes longer than the timeout.
+                // Retry: a client's first request loads its classes, which can exceed the timeout on a busy machine.
                 if (tries == MAX_CONNECT_TRIES) {
                     throw late;
                 }
@@ -114,7 +120,7 @@ final class Hosts implements AutoCloseable {
         }
     }
 
-    /** Ends the moves, and compares the replicas that the hosts' digests have not read. */
+    /** Stops the replica moves, and compares the replicas that the hosts' digests do not cover. */
     List<Check> compareReplicas(Duration timeout) throws IOException, ShellException, InterruptedException {
         if (moves != null) {
             return moves.end();
@@ -128,7 +134,7 @@ final class Hosts implements AutoCloseable {
                 : List.of();
     }
 
-    /** Stops the customers, and counts the money and the events. */
+    /** Stops the bank's customers, and checks that no money and no events were lost or duplicated. */
     Check auditBank() throws InterruptedException {
         String what = "the bank's money and events are exact";
         try {
@@ -139,7 +145,10 @@ final class Hosts implements AutoCloseable {
         }
     }
 
-    /** Waits until the load has caused housekeeping and snapshots, so that the faults meet their files on a slow machine too. */
+    /**
+     * Waits until the load has caused log compaction and snapshots, so that the faults hit those files even on a slow
+     * machine.
+     */
     void awaitHousekeeping(Duration timeout) throws IOException, ShellException, InterruptedException {
         Waiting.until(
                 timeout,
@@ -147,7 +156,7 @@ final class Hosts implements AutoCloseable {
                         && events.count(Event.SNAPSHOT_WRITTEN) >= members.size());
     }
 
-    /** Kills the hosts, and judges what they have done on their disks. */
+    /** Kills the hosts, and checks the files that they have left on their disks. */
     List<Check> judge() throws IOException {
         members.forEach(Member::kill);
         List<String> damage = new ArrayList<>();

@@ -21,8 +21,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where members live: their file systems and their network, as far as this machine lets us make them, and so which faults
- * there can be. Everything is tried before it is said to work.
+ * The environment in which the members run: their file systems and their network. What this machine allows determines
+ * which faults are available. Each mechanism is tested before it is reported as available.
  */
 final class Lab {
     private static final int RESET_MILLIS = 2_000;
@@ -33,7 +33,10 @@ final class Lab {
     private final List<Volume> volumes = new ArrayList<>();
     private @Nullable Network network;
 
-    /** Whether there can be a fault, and how it is made; or why not. */
+    /**
+     * Whether a fault is available on this machine. {@code text} says how the fault is implemented, or why it is
+     * unavailable.
+     */
     record Means(boolean isThere, String text) {}
 
     private Lab(Path folder, boolean lying) {
@@ -42,12 +45,12 @@ final class Lab {
     }
 
     /**
-     * Makes what can be made.
+     * Creates the file systems and the network, as far as this machine allows.
      *
-     * @param folder where images and namespaces go
-     * @param confined why this process has no namespaces of its own; null if it has, so that mounts and networks it makes
-     *     are nobody else's, and end with it
-     * @param lying whether syncs will be lies
+     * @param folder the directory for disk images and namespace files
+     * @param confined the reason why this process has no private namespaces; null if it has them, so that its mounts
+     *     and networks are invisible to other processes and disappear when it exits
+     * @param lying whether syncs will report success without doing anything
      */
     static Lab build(Path folder, int members, @Nullable String confined, boolean lying)
             throws IOException, InterruptedException {
@@ -68,12 +71,12 @@ final class Lab {
         return lab;
     }
 
-    /** For each fault, whether there can be one. */
+    /** Returns the availability of each fault on this machine. */
     Map<Fault, Means> means() {
         return means;
     }
 
-    /** The faults that there can be. */
+    /** Returns the faults that are available on this machine. */
     Set<Fault> faults() {
         Set<Fault> there = EnumSet.noneOf(Fault.class);
         means.forEach((fault, how) -> {
@@ -89,7 +92,7 @@ final class Lab {
         return volumes.get(member);
     }
 
-    /** Their network; null if they are on loopback, all together. */
+    /** Returns the members' virtual network, or null if all members share the loopback interface. */
     @Nullable
     Network network() {
         return network;
@@ -141,7 +144,7 @@ final class Lab {
         means.put(Fault.KILL_FULL, full);
     }
 
-    /** Makes all volumes, or none and says why. */
+    /** Creates the volumes of all members and returns null, or creates none and returns the reason. */
     private @Nullable String makeVolumes(int members, Volume.Kind kind) throws IOException, InterruptedException {
         for (int i = 0; i < members; i++) {
             Volume volume =
@@ -230,7 +233,10 @@ final class Lab {
         }
     }
 
-    /** Kernels without that say nothing, they just do not do it. */
+    /**
+     * Tests whether this kernel can reset connections. A kernel without that support ignores the request without an
+     * error.
+     */
     private static Means tryReset() throws IOException, InterruptedException {
         InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
         try (ServerSocket server = new ServerSocket(0, 1, loopback);
@@ -254,20 +260,20 @@ final class Lab {
             try {
                 volume.unmount();
             } catch (ShellException e) {
-                // It ends with this process's namespace.
+                // Ignore: the mount disappears with this process's namespace.
             }
         }
         volumes.clear();
     }
 
-    /** Takes down what was made; nobody may use it any more. */
+    /** Unmounts the volumes and deletes the network. They must no longer be in use. */
     void close() throws IOException, InterruptedException {
         unmount();
         if (network != null) {
             try {
                 network.delete();
             } catch (ShellException e) {
-                // It ends with this process's namespace.
+                // Ignore: the network disappears with this process's namespace.
             }
         }
     }

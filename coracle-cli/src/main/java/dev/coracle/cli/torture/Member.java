@@ -9,15 +9,18 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** A member: a process with a file system, a life after the other. Its methods are for one thread, but for what says so. */
+/**
+ * A cluster member in the torture test: a process that can be killed and restarted, with its own file system. Not
+ * thread-safe, except where a method says otherwise.
+ */
 final class Member {
-    /** What its process is expected to do. */
+    /** The expected state of a member's process. */
     enum State {
         /** To run; if it ends, it is wrong. */
         RUNNING,
-        /** To end, sooner or later. */
+        /** The process may exit at any time. */
         MAY_END,
-        /** Not to be there. */
+        /** The process is not running. */
         DOWN
     }
 
@@ -27,7 +30,7 @@ final class Member {
     private final boolean lying;
     private final AtomicInteger lives = new AtomicInteger();
     private List<String> options;
-    /** Another object only where its program is another one. */
+    /** The member's process. The object is replaced only when the member switches to a different program. */
     private volatile MemstoreProcess process;
 
     private volatile State state = State.DOWN;
@@ -35,11 +38,12 @@ final class Member {
     private @Nullable Strace liar;
 
     /**
-     * A member that is not started yet.
+     * Creates a member without starting it.
      *
-     * @param options what its process is told at every start
-     * @param folder where the traces of its system calls go
-     * @param lying whether its syncs are lies, from the second life on, and from {@link #lie} in the first
+     * @param options the command-line options for every start of the process
+     * @param folder the directory for the traces of its system calls
+     * @param lying whether its syncs report success without doing anything; this applies after each restart, and in the
+     *     first run after {@link #lie} is called
      */
     Member(int index, MemstoreProcess process, Volume volume, List<String> options, Path folder, boolean lying) {
         this.index = index;
@@ -50,59 +54,65 @@ final class Member {
         this.lying = lying;
     }
 
-    /** Its place among the members; may be called by any thread. */
+    /** Returns this member's index in the list of members. Thread-safe. */
     int index() {
         return index;
     }
 
-    /** Its name for people; may be called by any thread. */
+    /** Returns this member's display name. Thread-safe. */
     String name() {
         return "member " + (index + 1);
     }
 
-    /** Its process; requests may be sent to it by any thread. */
+    /** Returns this member's process. Any thread may send requests to it. */
     MemstoreProcess process() {
         return process;
     }
 
-    /** Its file system. */
+    /** Returns this member's file system. */
     Volume volume() {
         return volume;
     }
 
-    /** How often it was started; may be called by any thread. Counts before the process begins. */
+    /**
+     * Returns how often this member has been started. The count is incremented before the process launches.
+     * Thread-safe.
+     */
     int lives() {
         return lives.get();
     }
 
-    /** Whether it has ended without having been told to, or given a reason to. */
+    /** Checks whether the process has exited unexpectedly. */
     boolean hasEndedByItself() {
         return state == State.RUNNING && !process.isAlive();
     }
 
-    /** Whether its process is expected to be there, and has answered in this life if that is asked for. */
+    /**
+     * Checks whether the process is expected to be running. If {@code hasAnswered} is true, it must also have responded
+     * since its last start.
+     */
     boolean isUp(boolean hasAnswered) {
         return state == State.RUNNING && (answers || !hasAnswered);
     }
 
-    /** Asks a process that was just started whether it takes requests by now. */
+    /** Polls a recently started process, and records whether it now responds to requests. */
     void look(Web web) throws InterruptedException {
         if (state == State.RUNNING && !answers) {
             answers = web.get(process, "/debug").isOk();
         }
     }
 
-    /** From now on its process may end. */
+    /** Allows the process to exit without failing the test. */
     void mayEnd() {
         state = State.MAY_END;
     }
 
-    /** From now on its process, which is there, may not end. */
+    /** Requires the running process to stay alive from now on. */
     void mustRun() {
         state = State.RUNNING;
     }
 
-    /** Starts its process, for the first time or again. */
+    /** Starts or restarts the member's process. */
     void start() throws IOException, ShellException, InterruptedException {
         boolean again = lives.getAndIncrement() > 0;
         process.start(options);
@@ -113,12 +123,12 @@ final class Member {
         }
     }
 
-    /** From now on its syncs do nothing. */
+    /** Makes the process's syncs report success without doing anything. */
     void lie() throws IOException, ShellException, InterruptedException {
         liar = Strace.attach(process.pid(), "retval=0", folder.resolve("lies-" + (index + 1) + "-" + lives));
     }
 
-    /** Ends it at once. */
+    /** Kills the process immediately, and waits for it to exit. */
     void kill() {
         state = State.DOWN;
         process.kill();
@@ -129,31 +139,31 @@ final class Member {
         }
     }
 
-    /** Asks it to end, and waits until it has; for a while, then it is killed. */
+    /** Asks the process to shut down, and waits for it to exit. Kills the process if that takes too long. */
     void stop() {
         state = State.DOWN;
         process.stop();
         process.awaitEnd();
     }
 
-    /** From the next start on its process is told these options. */
+    /** Sets the command-line options for later starts of the process. */
     void setOptions(List<String> otherOptions) {
         options = otherOptions;
     }
 
-    /** From the next start on its process is this one, which goes on with the same data at the same addresses. */
+    /** Switches this member to another program from its next start on. The data and the addresses stay the same. */
     void replace(MemstoreProcess other, List<String> otherOptions) {
         options = otherOptions;
         other.listenAt(process.raftAddress(), process.url().substring("http://".length()));
         process = other;
     }
 
-    /** Makes it stand still. */
+    /** Suspends the process with SIGSTOP. */
     void pause() throws ShellException, InterruptedException {
         Shell.signal("STOP", process.pid());
     }
 
-    /** Lets it go on. */
+    /** Resumes the process with SIGCONT. */
     void resume() throws ShellException, InterruptedException {
         Shell.signal("CONT", process.pid());
     }

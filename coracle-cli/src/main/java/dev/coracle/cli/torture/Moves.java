@@ -14,7 +14,10 @@ import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** An operator who keeps asking the hosts to move a replica. The hosts then move others to be even again. */
+/**
+ * A simulated operator who repeatedly asks the hosts to move a replica. The hosts then move other replicas to
+ * rebalance.
+ */
 final class Moves {
     static final int REPLICAS = 3;
 
@@ -26,7 +29,7 @@ final class Moves {
     private final AtomicInteger begun = new AtomicInteger();
     private final Thread thread = new Thread(this::run, "torture-moves");
 
-    /** Begins at once. */
+    /** Creates the operator, and immediately starts its thread. */
     Moves(HostClient hosts, long seed) {
         this.hosts = hosts;
         random = new Random(seed);
@@ -58,7 +61,7 @@ final class Moves {
                 begun.incrementAndGet();
             }
         } catch (ExecutionException refused) {
-            // The faults are a good reason for that.
+            // Moves are expected to fail while faults are injected.
         }
     }
 
@@ -74,7 +77,7 @@ final class Moves {
         thread.interrupt();
     }
 
-    /** Stops, waits for the hosts to settle, and compares the replicas of each group. */
+    /** Stops the moves, waits for the placement to settle, and compares the replicas of each group. */
     List<Check> end() throws IOException, ShellException, InterruptedException {
         stop();
         thread.join();

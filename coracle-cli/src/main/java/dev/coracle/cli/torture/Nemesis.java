@@ -17,9 +17,10 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
- * Does to members what the plan says, undoes it when its time has come, and watches that none ends without a reason. Two
- * faults at a time, on different members; what strikes all waits until nothing else does, and most steps until their
- * member has come back from the one before. A step whose time has not come when the run ends is left out.
+ * Injects the planned faults into the members, undoes each after its duration, and checks that no member exits
+ * unexpectedly. At most two faults are active at a time, on different members. A fault that affects all members waits
+ * until no other is active, and most steps wait until their member has recovered from the previous fault. Steps that
+ * are not due by the end of the run are skipped.
  */
 final class Nemesis {
     private static final int MAX_AT_ONCE = 2;
@@ -31,10 +32,13 @@ final class Nemesis {
     private final List<Member> members;
     private final Path folder;
     private final Consumer<String> out;
-    /** Short: those asked may be paused. */
+    /** The HTTP client for use during faults. Its timeout is short because a member may be paused. */
     private final Web web = new Web(Duration.ofMillis(300));
 
-    /** For when no fault lasts. A host asks all others before it answers. */
+    /**
+     * The HTTP client for use while no fault is active. Its timeout is longer because a host queries all other hosts
+     * before it responds.
+     */
     private final Web patientWeb = new Web(Duration.ofSeconds(3));
 
     private final long beginNanos = System.nanoTime();
@@ -55,10 +59,10 @@ final class Nemesis {
     private record Active(long untilNanos, List<Member> members, Undo undo) {}
 
     /**
-     * A nemesis that has done nothing yet.
+     * Creates a fault injector for the given members.
      *
-     * @param folder where the traces of system calls go
-     * @param out told what is done
+     * @param folder the directory for the traces of system calls
+     * @param out receives a description of each action
      */
     Nemesis(Lab lab, List<Member> members, Path folder, Consumer<String> out) {
         this.lab = lab;
@@ -67,35 +71,35 @@ final class Nemesis {
         this.out = out;
     }
 
-    /** How often each fault was there. */
+    /** Returns how often each fault was injected. */
     Map<Fault, Integer> done() {
         return done;
     }
 
-    /** Members that ended without having been told to: who, after what, and their last words. */
+    /** Describes each unexpected exit of a member: which member, after which fault, and its last output. */
     List<String> endsByThemselves() {
         return ends;
     }
 
-    /** Members that went on after a sync of theirs had failed. */
+    /** Describes the members that kept running after one of their syncs had failed. */
     List<String> survivorsOfErrors() {
         return survivors;
     }
 
-    /** How often a member did not start for want of room. */
+    /** Returns how often a member refused to start because its disk was full. */
     int refusals() {
         return refusals;
     }
 
-    /** How many syncs were made to fail. */
+    /** Returns the number of sync failures that were injected. */
     int injectedErrors() {
         return injectedErrors;
     }
 
     /**
-     * Does the steps, and returns when the time is over and everything is undone.
+     * Executes the steps of the plan. Returns when the time is up and all faults have been undone.
      *
-     * @param progress called now and then
+     * @param progress called periodically
      */
     void run(List<Step> steps, Duration time, Runnable progress)
             throws IOException, ShellException, InterruptedException {
@@ -137,7 +141,7 @@ final class Nemesis {
         one.undo.run();
     }
 
-    /** Records who has ended, and starts them again: what they do then is of interest, too. */
+    /** Records the members that have exited unexpectedly, and restarts them so that their recovery is tested too. */
     void watch() throws IOException, ShellException, InterruptedException {
         for (Member member : members) {
             member.look(web);
@@ -162,7 +166,7 @@ final class Nemesis {
         return member.isUp(hasAnswered) && active.stream().noneMatch(one -> one.members.contains(member));
     }
 
-    /** Begins a step; false if it has to wait. */
+    /** Starts a step's fault. Returns false if the step must wait. */
     private boolean begin(Step step) throws IOException, ShellException, InterruptedException {
         if (step.fault().isOfAll()) {
             if (!members.stream().allMatch(member -> isFree(member, !step.isEarly()))) {
@@ -185,7 +189,10 @@ final class Nemesis {
         return false;
     }
 
-    /** Whether no fault lasts, and every member votes and serves. Only then may one of them lose its data. */
+    /**
+     * Checks that no fault is active and that every member is a serving voter. Only then may a member's data be
+     * destroyed.
+     */
     private boolean allAreWhole() throws InterruptedException {
         return active.isEmpty()
                 && Waiting.all(
@@ -196,7 +203,8 @@ final class Nemesis {
     private int leaderOr(int otherwise) throws InterruptedException {
         for (Member member : members) {
             if (isFree(member, true)) {
-                // It must say so itself: what others know may be out of date.
+                // Trust only a member that names itself as the leader, because other members may have outdated
+                // information.
                 OptionalLong leader = web.leader(member.process());
                 if (leader.isPresent() && leader.getAsLong() == member.index() + 1) {
                     return member.index();
@@ -298,7 +306,7 @@ final class Nemesis {
         return Objects.requireNonNull(lab.network(), "a fault of links without a network");
     }
 
-    /** Does something with the other end of a link. */
+    /** An action on the member at the other end of a link. */
     @FunctionalInterface
     private interface OnOther {
         void accept(int other) throws ShellException, InterruptedException;
@@ -331,7 +339,8 @@ final class Nemesis {
 
     private static Undo cutPower(List<Member> targets) throws ShellException, InterruptedException {
         targets.forEach(Member::mayEnd);
-        // The disks first: whatever the processes still say, they say it with a disk that takes nothing more.
+        // Cut the disks' power before killing the processes, so that nothing they do in their last moments reaches the
+        // disk.
         Volume.cutPower(targets.stream().map(Member::volume).toList());
         targets.forEach(Member::kill);
         for (Member target : targets) {
@@ -341,7 +350,10 @@ final class Nemesis {
         return () -> startAll(targets);
     }
 
-    /** The first sync of each thread fails, and the next would not: that is what Linux does with a page that it lost. */
+    /**
+     * Makes only the first sync of each thread fail. This imitates Linux, which reports a lost page once and lets the
+     * next sync succeed.
+     */
     private Undo failSyncs(Member target) throws IOException, ShellException, InterruptedException {
         target.mayEnd();
         Strace strace = Strace.attach(target.process().pid(), "error=EIO:when=1", folder.resolve("eio-" + ++traces));

@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A network namespace for each member, and a bridge between them that this process is on as well. A link is cut by sending
- * its frames to a hardware address that nobody has: they vanish without a word, in that direction alone, as on a cable that
- * was pulled, and whoever has a connection has it still. Only what members send to each other is ever touched.
+ * A virtual network with one network namespace per member, joined by a bridge that this process is also attached to. A
+ * link is cut by sending its frames to an unused MAC address. The frames are then silently dropped in that direction
+ * only, and connections stay open, as with an unplugged cable. Only traffic between members is affected.
  */
 final class Network {
     private static final String NOBODY = "02:00:00:00:00:ff";
@@ -20,13 +20,16 @@ final class Network {
     private final Path folder;
     private final int members;
 
-    /** A network that is not made yet, whose namespaces are files in {@code folder}. */
+    /** Describes a network without creating it. The namespace files will be in {@code folder}. */
     Network(Path folder, int members) {
         this.folder = folder;
         this.members = members;
     }
 
-    /** Makes it. This process must be in a network namespace of its own, which takes all of this with it when it ends. */
+    /**
+     * Creates the bridge and the namespaces. This process must run in its own network namespace, so that everything is
+     * removed when it exits.
+     */
     void create() throws IOException, ShellException, InterruptedException {
         Shell.run("ip", "link", "set", "lo", "up");
         Shell.run("ip", "link", "add", BRIDGE, "type", "bridge");
@@ -66,7 +69,7 @@ final class Network {
         return folder.resolve("net-" + (member + 1));
     }
 
-    /** The address of the member at an index. */
+    /** Returns the IP address of the member with the given index. */
     static String address(int member) {
         return "10.99.0." + (member + 1);
     }
@@ -75,7 +78,9 @@ final class Network {
         return "02:00:00:00:00:%02x".formatted(member + 1);
     }
 
-    /** The beginning of a command that runs the rest of it in a member's namespace, in the same process. */
+    /**
+     * Returns the command prefix that runs a command in a member's network namespace, without forking a new process.
+     */
     List<String> prefix(int member) {
         return List.of("nsenter", "--net=" + namespace(member));
     }
@@ -86,12 +91,12 @@ final class Network {
         Shell.run(whole);
     }
 
-    /** What one member sends to another one is lost from now on. */
+    /** Drops all traffic from one member to another. */
     void cut(int from, int to) throws ShellException, InterruptedException {
         send(from, to, NOBODY);
     }
 
-    /** What one member sends to another one arrives again. */
+    /** Restores the traffic from one member to another. */
     void join(int from, int to) throws ShellException, InterruptedException {
         send(from, to, hardware(to));
     }
@@ -100,24 +105,24 @@ final class Network {
         inside(from, "ip", "neigh", "replace", address(to), "lladdr", hardware, "dev", "eth0", "nud", "permanent");
     }
 
-    /** What a member sends, leaves slowly from now on. */
+    /** Limits the bandwidth of a member's outgoing traffic. */
     void slow(int member) throws ShellException, InterruptedException {
         inside(
                 member, "tc", "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", "512kbit", "burst", "16kb",
                 "latency", "400ms");
     }
 
-    /** What a member sends, leaves at once again. */
+    /** Removes the bandwidth limit on a member's outgoing traffic. */
     void hurry(int member) throws ShellException, InterruptedException {
         inside(member, "tc", "qdisc", "del", "dev", "eth0", "root");
     }
 
-    /** Breaks all connections of a member; both ends are told. */
+    /** Resets all TCP connections of a member. Both ends are notified. */
     void reset(int member) throws ShellException, InterruptedException {
         inside(member, "ss", "-K", "-t", "state", "established");
     }
 
-    /** Lets go of the namespaces. */
+    /** Deletes the members' network namespaces. */
     void delete() throws IOException, ShellException, InterruptedException {
         for (int member = 0; member < members; member++) {
             if (Files.exists(namespace(member))) {

@@ -8,8 +8,9 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 
 /**
- * Which fault comes when, for how long and on whom: a function of the seed, the number of members, the faults and the
- * time. What the members make of it is up to them and the machine, so that a run cannot be repeated, only its plan.
+ * Plans which fault is injected when, for how long, and into which member. The plan depends only on the seed, the
+ * number of members, the allowed faults and the duration. A seed reproduces only the plan and not the run, because real
+ * processes are not deterministic.
  */
 final class Plan {
     private static final int LEAD_MILLIS = 1_500;
@@ -17,27 +18,28 @@ final class Plan {
     private static final int BETWEEN_CUTS_MILLIS = 6_000;
 
     /**
-     * A fault.
+     * One planned fault.
      *
-     * @param atMillis when it begins, from the start of the run
-     * @param holdMillis how long it lasts
-     * @param fault what it is
-     * @param onLeader whether it is for the member that leads then
-     * @param member the index of the member that it is for otherwise
-     * @param others how many members behind that one, in a circle, the other end of a link is; from 1 to members - 1
-     * @param isEarly whether it may strike a member that is still starting
+     * @param atMillis when the fault begins, measured from the start of the run
+     * @param holdMillis how long the fault lasts
+     * @param fault the kind of fault
+     * @param onLeader whether the fault targets the member that is the leader at that time
+     * @param member the index of the target if {@code onLeader} is false
+     * @param others for a link fault, the offset from the target's index to the other end's index, modulo the number of
+     *     members; from 1 to members - 1
+     * @param isEarly whether the fault may hit a member that is still starting
      */
     record Step(int atMillis, int holdMillis, Fault fault, boolean onLeader, int member, int others, boolean isEarly) {}
 
     /**
-     * A member of a rolling upgrade gets another version, or the same one again.
+     * One step of a rolling upgrade, in which a member is started with the older or the newer version.
      *
-     * @param member its index
-     * @param isJoiner whether it is started for the first time, and joins the others; else it ends and is started again
-     * @param isNewer whether it is started in this version
-     * @param isLeader whether it is made the leader before it ends
-     * @param isKilled whether it ends by SIGKILL; else by SIGTERM
-     * @param fallsBehind whether it is down until it needs a snapshot
+     * @param member the member's index
+     * @param isJoiner true if the member is new and joins the cluster; false if it is stopped and restarted
+     * @param isNewer whether the member is started with the current version rather than the older one
+     * @param isLeader whether the member is made the leader before it is stopped
+     * @param isKilled true to stop the member with SIGKILL; false to use SIGTERM
+     * @param fallsBehind whether the member stays down until it needs a snapshot
      */
     record Move(
             int member, boolean isJoiner, boolean isNewer, boolean isLeader, boolean isKilled, boolean fallsBehind) {}
@@ -45,8 +47,8 @@ final class Plan {
     private Plan() {}
 
     /**
-     * The steps, by their beginnings. Each fault comes once before any comes again; a third of them begin while the one
-     * before lasts.
+     * Returns the planned faults, ordered by start time. Every kind of fault occurs once before any kind repeats. A
+     * third of the faults begin while the previous one is still active.
      */
     static List<Step> of(long seed, int members, Set<Fault> faults, Duration time) {
         List<Step> steps = new ArrayList<>();
@@ -65,7 +67,8 @@ final class Plan {
             boolean onLeader = random.nextBoolean();
             int member = random.nextInt(members);
             int others = 1 + random.nextInt(members - 1);
-            // A start may rightly fail on a full disk, which is what KILL_FULL tries.
+            // Do not fill the disk of a starting member, because its start may then correctly fail. KILL_FULL tests
+            // that case.
             boolean isEarly = random.nextInt(4) == 0 && fault != Fault.FULL_DISK;
             steps.add(new Step((int) at, hold, fault, onLeader, member, others, isEarly));
             boolean overlaps = random.nextInt(3) == 0;
@@ -74,7 +77,10 @@ final class Plan {
         return steps;
     }
 
-    /** All members lose their power, again and again, with time between for them to come back and be written to. */
+    /**
+     * Returns a plan that repeatedly cuts the power of all members, with enough time in between for them to restart and
+     * accept writes.
+     */
     static List<Step> powerCuts(Duration time) {
         List<Step> steps = new ArrayList<>();
         for (long at = BETWEEN_CUTS_MILLIS; at < time.toMillis(); at += BETWEEN_CUTS_MILLIS) {
@@ -83,7 +89,10 @@ final class Plan {
         return steps;
     }
 
-    /** All are started again in this version, one after the other; for options that can be changed by a restart alone. */
+    /**
+     * Returns a plan that restarts all members with the current version, one at a time. This tests options that a
+     * restart alone can change.
+     */
     static List<Move> restarts(long seed, int members) {
         SplittableRandom random = new SplittableRandom(seed);
         List<Move> moves = new ArrayList<>();
@@ -94,12 +103,12 @@ final class Plan {
     }
 
     /**
-     * A rolling upgrade, one member after the other in an order of the seed's. The first to be upgraded needs a snapshot
-     * when it comes back, which only members of the older version can send; and so does the last before its turn comes,
-     * when all others have the newer one. In between somebody joins, of either version, and in the end one goes back and
-     * forth again while there still is one of the older version.
+     * Returns a plan for a rolling upgrade, in an order that the seed determines. The first member to be upgraded needs
+     * a snapshot from the older version. The last member, before its own upgrade, needs a snapshot from the newer
+     * version. In between, a member of either version joins. Near the end, one member is rolled back and upgraded again
+     * while an older member still exists.
      *
-     * @param members how many there are in the beginning; the index of the one that joins
+     * @param members the initial number of members, which is also the index of the joining member
      */
     static List<Move> upgrade(long seed, int members) {
         SplittableRandom random = new SplittableRandom(seed);

@@ -8,19 +8,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What is there in the end of the keys that were written once only.
+ * The result of the final read of all keys that were written only once.
  *
- * @param acknowledged how many writes were acknowledged
- * @param lost those of them that are not there
- * @param refused how many writes certainly were not done
- * @param done those of them that are there all the same
+ * @param acknowledged the number of acknowledged writes
+ * @param lost the acknowledged writes that are missing
+ * @param refused the number of writes that were reported as certainly not applied
+ * @param done the refused writes that were applied nevertheless
  */
 record ReadBack(int acknowledged, List<OnceWrite> lost, int refused, List<OnceWrite> done) {
     /**
-     * Compares.
+     * Compares the outcomes of the writes with the final reads.
      *
-     * @param writes the writes, each the only one of its key
-     * @param found what the last reads of these keys were answered
+     * @param writes the writes, each to a different key
+     * @param found the response to the final read of each key
      */
     static ReadBack of(List<OnceWrite> writes, Map<Long, Answer> found) {
         int acknowledged = 0;

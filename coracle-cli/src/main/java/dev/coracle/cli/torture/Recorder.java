@@ -17,8 +17,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients asked and were answered, as a history; and the keys that are written once only, on which a lost write shows
- * by itself. For all threads.
+ * Records the clients' requests and responses as a history for the linearizability check. Also tracks the keys that are
+ * written only once, where a lost write is directly visible. Thread-safe.
  */
 final class Recorder {
     private static final Pattern NUMBERS = Pattern.compile("[0-9]+([.:][0-9]+)*");
@@ -32,20 +32,20 @@ final class Recorder {
     private long lastAcknowledgedNanos;
     private long longestGapNanos;
 
-    /** The only write of a key, and what its client knows of it. */
+    /** The only write to a key, with the outcome that its client saw. */
     record OnceWrite(long key, String value, Outcome outcome) {}
 
     /**
-     * An empty history.
+     * Creates a recorder with an empty history.
      *
-     * @param nanoClock the clock of all clients
+     * @param nanoClock the clock that all clients share
      */
     Recorder(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
         this.lastAcknowledgedNanos = nanoClock.getAsLong();
     }
 
-    /** What a client may conclude from an answer. In doubt, nothing. */
+    /** Classifies a response as success, certain failure or unknown outcome. If in doubt, the outcome is unknown. */
     static Outcome outcome(Answer answer) {
         if (answer.isOk() || answer.status() == 404) {
             return Outcome.OK;
@@ -55,7 +55,7 @@ final class Recorder {
         }
         boolean isRefused = switch (answer.status()) {
             case 400, 409, 413 -> !answer.text().contains("not known whether");
-            // Certainly not done, or not even handed on.
+            // A 503 is a certain failure only if it says that the request was not applied, or was not even forwarded.
             case 503 ->
                 answer.text().contains("certainly not done") || answer.text().contains("ask again in a moment");
             default -> false;
@@ -63,22 +63,25 @@ final class Recorder {
         return isRefused ? Outcome.FAILED : Outcome.UNKNOWN;
     }
 
-    /** A client writes; returns the operation. */
+    /** Records the start of a write, and returns the operation's number. */
     synchronized int write(String client, long key, String value) {
         return history.invoke(client, KeyValueMap.put(key, value), nanoClock.getAsLong());
     }
 
-    /** A client reads, linearizably; returns the operation. */
+    /** Records the start of a linearizable read, and returns the operation's number. */
     synchronized int read(String client, long key) {
         return history.invoke(client, KeyValueMap.get(key), nanoClock.getAsLong());
     }
 
-    /** The time on the clock of all clients. */
+    /** Returns the current time on the clock that all clients share. */
     long nowNanos() {
         return nanoClock.getAsLong();
     }
 
-    /** A client has read what a life of a member has. Recorded afterwards, since only a host's answer says which replica it has read. */
+    /**
+     * Records a stale read from one run of a member, which {@code life} identifies. The read is recorded after it has
+     * finished, because only a host's response says which replica served it.
+     */
     synchronized Outcome wasReadStale(String client, String life, long key, long calledNanos, Answer answer) {
         int mark = answer.text().lastIndexOf(HostProgram.BY_REPLICA);
         int end = mark < 0 ? answer.text().length() : mark;
@@ -87,7 +90,7 @@ final class Recorder {
         return wasRead(operation, new Answer(answer.status(), answer.text().substring(0, end)));
     }
 
-    /** A write was answered, or not; returns what that means. */
+    /** Records the response to a write, or the lack of one, and returns the write's outcome. */
     synchronized Outcome written(int operation, Answer answer) {
         Outcome outcome = outcome(answer);
         end(operation, outcome, null);
@@ -101,7 +104,7 @@ final class Recorder {
         return outcome;
     }
 
-    /** A read was answered, or not; returns what that means. */
+    /** Records the response to a read, or the lack of one, and returns the read's outcome. */
     synchronized Outcome wasRead(int operation, Answer answer) {
         Outcome outcome = outcome(answer);
         end(operation, outcome, answer.isOk() ? answer.text() : null);
@@ -109,12 +112,12 @@ final class Recorder {
         return outcome;
     }
 
-    /** A client can conclude nothing. */
+    /** Records that an operation's outcome is unknown. */
     synchronized void unknown(int operation) {
         end(operation, Outcome.UNKNOWN, null);
     }
 
-    @SuppressWarnings("NullAway") // It does not follow null through type arguments.
+    @SuppressWarnings("NullAway") // NullAway does not track nullness through type arguments.
     private void end(int operation, Outcome outcome, @Nullable Object output) {
         long now = nanoClock.getAsLong();
         outcomes[outcome.ordinal()]++;
@@ -127,7 +130,7 @@ final class Recorder {
 
     private void count(Outcome outcome, Answer answer) {
         if (outcome != Outcome.OK) {
-            // Who leads, and addresses, make no other reason.
+            // Mask numbers, so that messages that differ only in a leader ID or an address count as one reason.
             String text = NUMBERS.matcher(answer.text().lines().findFirst().orElse(""))
                     .replaceAll("#");
             String reason = answer.status() > 0 ? answer.status() + " " + text : text;
@@ -135,7 +138,7 @@ final class Recorder {
         }
     }
 
-    /** Why operations were not done, or nothing is known of them, with numbers left out; and how often. */
+    /** Returns how often each reason for a failed or unknown outcome occurred. Numbers in the reasons are masked. */
     synchronized Map<String, Integer> reasons() {
         return new TreeMap<>(reasons);
     }
@@ -145,7 +148,7 @@ final class Recorder {
         onceWrites.add(write);
     }
 
-    /** All writes of keys that are written once. */
+    /** Returns the writes to all keys that are written only once. */
     List<OnceWrite> onceWrites() {
         synchronized (onceWrites) {
             return List.copyOf(onceWrites);
@@ -161,7 +164,7 @@ final class Recorder {
         }
     }
 
-    /** How many operations ended so. */
+    /** Returns the number of operations that ended with the given outcome. */
     synchronized int count(Outcome outcome) {
         return outcomes[outcome.ordinal()];
     }
@@ -176,14 +179,14 @@ final class Recorder {
         return longestGapNanos;
     }
 
-    /** All keys that were asked for, ascending. */
+    /** Returns all keys that any operation has used, in ascending order. */
     synchronized SortedSet<Long> keys() {
         SortedSet<Long> keys = new TreeSet<>();
         history.operations().forEach(operation -> keys.add(operation.input().key()));
         return keys;
     }
 
-    /** What there is to be judged, once nobody records any more. */
+    /** Returns the recorded history. Call this method only after all clients have stopped. */
     synchronized History<KeyValueMap.Input<Long, String>, @Nullable Object> history() {
         return history;
     }

@@ -2,12 +2,12 @@ package dev.coracle.cli.torture;
 
 import java.util.concurrent.CompletableFuture;
 
-/** A thread that does something again and again, until it is stopped or that fails. */
+/** A thread that repeats a step until the thread is stopped or the step fails. */
 final class Repeated {
     private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
     private volatile boolean stopped;
 
-    /** What is repeated. */
+    /** The action that the thread repeats. */
     @FunctionalInterface
     interface Step {
         void run() throws InterruptedException;
@@ -34,12 +34,12 @@ final class Repeated {
         }
     }
 
-    /** Completes when the last step has ended, with its failure if it had one. */
+    /** Returns a future that completes after the last step, exceptionally if that step failed. */
     CompletableFuture<?> ended() {
         return ended;
     }
 
-    /** Begins no further step. */
+    /** Stops the thread after its current step. */
     void stop() {
         stopped = true;
     }

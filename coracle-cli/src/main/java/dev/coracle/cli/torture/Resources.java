@@ -9,8 +9,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What the locks protect: for each name a resource that refuses tokens lower than it has seen. It decides by tokens alone,
- * and is judged by the clock. For all threads.
+ * Simulates the resources that the locks protect, one per lock name. A resource refuses writes whose fencing token is
+ * lower than one that it has seen. Its decisions use only the tokens, and are then checked against the real order of
+ * the holds. Thread-safe.
  */
 final class Resources {
     private record Write(long token, long holdBeginNanos) {}
@@ -23,7 +24,10 @@ final class Resources {
     private final List<String> outOfOrder = new ArrayList<>();
     private int accepted;
 
-    /** Accepts or refuses a write of the hold that began at a moment. */
+    /**
+     * Accepts or refuses a write, depending on its fencing token. {@code holdBeginNanos} is the time when the writer's
+     * hold began.
+     */
     synchronized void write(String name, long token, long holdBeginNanos) {
         Write last = lastAccepted.get(name);
         if (last != null && token < last.token) {
@@ -42,7 +46,7 @@ final class Resources {
         paused.add(new Writer(name, token));
     }
 
-    /** Whether a higher token has written. */
+    /** Checks whether the resource has accepted a write with a higher fencing token than {@code token}. */
     synchronized boolean isOvertaken(String name, long token) {
         Write last = lastAccepted.get(name);
         return last != null && last.token > token;

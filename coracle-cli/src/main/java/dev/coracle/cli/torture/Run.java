@@ -6,15 +6,15 @@ import dev.coracle.cli.torture.Torture.NotHereException;
 import java.io.IOException;
 import java.util.List;
 
-/** One torture, of memstores or of the store. */
+/** One run of the torture test, against either the example key-value server (memstore) or the store. */
 interface Run {
     /**
-     * Runs, and returns what was checked.
+     * Runs the test, and returns the results of its checks.
      *
-     * @throws NotHereException if a fault that was asked for by name cannot be had here
+     * @throws NotHereException if an explicitly requested fault is not available on this machine
      */
     List<Check> run() throws IOException, ShellException, InterruptedException, NotHereException;
 
-    /** Kills what runs; for the end of a process that has no time for more. */
+    /** Kills all child processes. Used when this process is exiting and has no time for an orderly cleanup. */
     void kill();
 }

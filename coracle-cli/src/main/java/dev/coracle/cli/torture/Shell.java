@@ -6,13 +6,13 @@ import java.nio.charset.Charset;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Runs the system's programs. */
+/** Runs external programs. */
 final class Shell {
     private static final int SECONDS = 30;
 
     private Shell() {}
 
-    /** A program failed, or is not there; the text says which and how. */
+    /** Signals that an external program failed or is not installed. The message names the program and the problem. */
     static final class ShellException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -21,25 +21,25 @@ final class Shell {
         }
     }
 
-    /** Sends a process the signal of a name, such as {@code STOP}. */
+    /** Sends the named signal, such as {@code STOP}, to a process. */
     static void signal(String signal, long pid) throws ShellException, InterruptedException {
-        // A shell knows it by itself; a program of that name is not everywhere.
+        // Use the shell's built-in kill, because not every system has a kill executable.
         run("sh", "-c", "kill -" + signal + " " + pid);
     }
 
     /**
-     * Runs a program to its end, for half a minute at most, and returns what it printed.
+     * Runs a program for at most 30 seconds, and returns its output.
      *
-     * @throws ShellException if it cannot be started, takes too long, or ends with another status than 0
+     * @throws ShellException if the program cannot be started, times out, or exits with a nonzero status
      */
     static String run(String... command) throws ShellException, InterruptedException {
         return run(List.of(command));
     }
 
     /**
-     * Runs a program to its end, for half a minute at most, and returns what it printed.
+     * Runs a program for at most 30 seconds, and returns its output.
      *
-     * @throws ShellException if it cannot be started, takes too long, or ends with another status than 0
+     * @throws ShellException if the program cannot be started, times out, or exits with a nonzero status
      */
     static String run(List<String> command) throws ShellException, InterruptedException {
         Process process;

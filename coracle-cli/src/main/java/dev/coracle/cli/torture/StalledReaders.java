@@ -23,8 +23,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Clients of etcd's API that ask each member for large ranges and for all events, and never read the responses. Together
- * they ask for more than a member's heap. They connect again from time to time, since members restart and end such calls.
+ * Clients of the etcd API that request large ranges and all events from each member, and never read the responses.
+ * Together they request more data than fits in a member's heap. They reconnect periodically, because members restart
+ * and cancel such calls.
  */
 final class StalledReaders implements AutoCloseable {
     private static final MethodDescriptor<ByteString, ByteString> RANGE = method("etcdserverpb.KV/Range");
@@ -41,7 +42,11 @@ final class StalledReaders implements AutoCloseable {
     private final List<String> addresses;
     private final List<Repeated> threads = new ArrayList<>();
 
-    /** @param addresses where the members serve etcd's API */
+    /**
+     * Creates the clients without starting them.
+     *
+     * @param addresses the addresses at which the members serve the etcd API
+     */
     StalledReaders(List<String> addresses) {
         this.addresses = addresses;
     }
@@ -85,7 +90,10 @@ final class StalledReaders implements AutoCloseable {
         return call;
     }
 
-    /** Reads the large range from each member, through a connection that does read. Call it when all members serve. */
+    /**
+     * Checks that each member still serves the large range to a client that does read its responses. Call this method
+     * when all members are available.
+     */
     Check othersAreServed() {
         List<String> violations = new ArrayList<>();
         for (String address : addresses) {
@@ -99,7 +107,7 @@ final class StalledReaders implements AutoCloseable {
         return Check.of("readers that stall keep nobody out", addresses.size(), "members", violations);
     }
 
-    /** Returns what is wrong with the response, if anything is. */
+    /** Reads the large range, and returns a description of any problem with the response. */
     private static Optional<String> read(ManagedChannel channel) {
         CompletableFuture<Optional<String>> fault = new CompletableFuture<>();
         ClientCall.Listener<ByteString> listener = new ClientCall.Listener<>() {
@@ -129,12 +137,12 @@ final class StalledReaders implements AutoCloseable {
         return range("large/", "large0");
     }
 
-    /** A RangeRequest or a WatchCreateRequest, which both begin with a key and the end of its range. */
+    /** Encodes a RangeRequest or a WatchCreateRequest. Both messages begin with a key and a range end. */
     private static ByteString range(String key, String end) {
         return message(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(end));
     }
 
-    /** A protobuf message whose fields are numbered from 1. */
+    /** Encodes a protobuf message with the given length-delimited fields, numbered from 1. */
     private static ByteString message(ByteString... fields) {
         UnknownFieldSet.Builder message = UnknownFieldSet.newBuilder();
         for (int i = 0; i < fields.length; i++) {

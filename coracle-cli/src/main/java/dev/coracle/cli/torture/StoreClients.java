@@ -20,7 +20,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Clients in this process that use a map and a counter all the time, each through a connection of its own. */
+/**
+ * Client threads in this process that continuously use a map and a counter in the store, each over its own connection.
+ */
 final class StoreClients implements AutoCloseable {
     private static final String MAP = "map";
     private static final String COUNTER = "sum";
@@ -39,7 +41,7 @@ final class StoreClients implements AutoCloseable {
         return patiently(store::status).revision();
     }
 
-    /** Makes a call that does no harm twice. Repeats it while the cluster fails, for up to a minute. */
+    /** Makes an idempotent call, and retries it after cluster failures for up to a minute. */
     static <T> T patiently(Supplier<T> call) {
         long beginNanos = System.nanoTime();
         while (true) {
@@ -68,7 +70,7 @@ final class StoreClients implements AutoCloseable {
         }
     }
 
-    @SuppressWarnings("NullAway") // It does not follow null through type arguments.
+    @SuppressWarnings("NullAway") // NullAway does not track nullness through type arguments.
     private void useMap(String client, StoreMap<Long> map, SplittableRandom random) {
         int key = random.nextInt(KEYS);
         String text = String.valueOf(key);
@@ -88,14 +90,15 @@ final class StoreClients implements AutoCloseable {
             counterCalls.make(
                     client, Counter.read(), () -> store.counter(COUNTER).get());
         } else {
-            // With a small number, an addition that was applied twice could pass for one whose outcome is unknown.
+            // Add a large random number. With small ones, a duplicated addition could be mistaken for another addition
+            // whose outcome is unknown.
             long delta = random.nextLong(1, Integer.MAX_VALUE);
             counterCalls.make(
                     client, Counter.add(delta), () -> store.counter(COUNTER).add(delta));
         }
     }
 
-    /** Lets the calls under way end, reads everything once more, and returns the store's revision after them. */
+    /** Waits for the calls in progress, reads all data one last time, and returns the store's final revision. */
     long stop() {
         threads.forEach(Repeated::stop);
         threads.forEach(thread -> thread.ended().join());
@@ -103,8 +106,8 @@ final class StoreClients implements AutoCloseable {
         return revision(stores.get(0));
     }
 
-    /** Otherwise nobody might read what the last fault has left. */
-    @SuppressWarnings("NullAway") // It does not follow null through type arguments.
+    /** Reads every key and the counter, so that the history includes the state after the last fault. */
+    @SuppressWarnings("NullAway") // NullAway does not track nullness through type arguments.
     private void readBack(Store store) {
         String client = "last reader";
         StoreMap<Long> map = store.map(MAP, Codec.int64());

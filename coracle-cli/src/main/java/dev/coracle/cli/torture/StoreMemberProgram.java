@@ -13,12 +13,15 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/** What the process of a store's member runs. Once it serves, it reports whether it leads, whenever that changes. */
+/**
+ * The program of a store member's process. Once the member is serving, it reports each change between leader and
+ * follower.
+ */
 final class StoreMemberProgram {
     static final String LEADS = "leads";
     static final String FOLLOWS = "follows";
 
-    /** Small, so that a member that was away needs a snapshot. */
+    /** The number of log entries between snapshots. It is small so that a member that was down needs a snapshot. */
     static final int SNAPSHOT_ENTRIES = 300;
 
     private static final int POLL_MILLIS = 50;

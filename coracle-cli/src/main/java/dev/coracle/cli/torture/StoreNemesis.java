@@ -13,29 +13,32 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * Hurts the processes of a store, in rounds. Each round catches a holder between finding its hold valid and writing, and
- * hurts it there. Every other round hurts members at the same moment. The holder's second contender and its watch are hit
- * wherever they happen to be.
+ * Injects faults into the processes of a store, in rounds. Each round stalls a lock holder between validating its hold
+ * and writing, and then pauses or kills it. Every second round also injects a fault into the members at the same time.
+ * The holder's other lock thread and its watch are hit at an arbitrary point.
  */
 final class StoreNemesis {
-    /** How long a dead holder's lock may stay taken while all members serve: its lease, and time for a busy machine. */
+    /**
+     * How long a dead holder's lock may stay taken while all members are available: the lease TTL, plus a margin for a
+     * busy machine.
+     */
     private static final Duration FREE_WITHIN = HolderProgram.LEASE.plusSeconds(8);
 
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-    /** What is done to a holder, in turn. */
+    /** The faults that are injected into lock holders, in rotation. */
     private enum Harm {
-        /** SIGSTOP until its lease has ended and somebody else has written. */
+        /** Suspends the holder with SIGSTOP until its lease has expired and another holder has written. */
         LONG_PAUSE,
         KILL,
-        /** SIGSTOP for less than its lease, so that the hold may outlast it. */
+        /** Suspends the holder with SIGSTOP for less than its lease TTL, so that it may keep its hold. */
         SHORT_PAUSE
     }
 
-    /** A holder that stalls with a hold. */
+    /** A holder process that has stalled while holding a lock or an election. */
     private record Caught(Child holder, String name, long token) {}
 
-    /** Ends a fault of members. */
+    /** Undoes a fault that was injected into members. */
     @FunctionalInterface
     private interface Cure {
         void apply() throws IOException, ShellException, InterruptedException;
@@ -55,10 +58,13 @@ final class StoreNemesis {
         random = new SplittableRandom(seed);
     }
 
-    /** Goes on until the time is up and each harm and each fault was done. Returns false if a holder never got its turn. */
+    /**
+     * Runs rounds until the time is up and every kind of holder fault and member fault has been injected. Returns false
+     * if a holder never acquired its lock.
+     */
     boolean run(Duration time) throws IOException, ShellException, InterruptedException {
         Set<Fault> faults = EnumSet.of(Fault.KILL, Fault.KILL_ALL, Fault.PAUSE);
-        // The rounds keep their own pace: only the order of the steps is used.
+        // Use only the order of the planned steps. The rounds have their own timing.
         Iterator<Step> steps = Plan.of(seed, processes.members.size(), faults, time.plus(PATIENCE))
                 .iterator();
         Harm[] harms = Harm.values();
@@ -67,7 +73,8 @@ final class StoreNemesis {
         int victim = 0;
         long beginNanos = System.nanoTime();
         for (int round = 0; round < leastRounds || System.nanoTime() - beginNanos < time.toNanos(); round++) {
-            // Never the last round's holder, which may not have left its stall yet and would miss the next order.
+            // Pick a different holder than in the last round, because that one may still be stalled and would miss the
+            // next command.
             victim = (victim + random.nextInt(1, holders)) % holders;
             Child holder = processes.holders.get(victim);
             String name = random.nextBoolean() ? HolderProgram.LOCK : HolderProgram.ELECTION;
@@ -147,13 +154,16 @@ final class StoreNemesis {
         Thread.sleep(random.nextLong(HolderProgram.LEASE.toMillis()));
         caught.holder.resume();
         cure.apply();
-        // Long enough for the cluster to end a lease that the holder wrongly takes for valid.
+        // Wait long enough for the cluster to expire a lease that the holder may wrongly consider valid.
         processes.await(HolderProgram.LEASE, () -> evidence.resources.isOvertaken(caught.name, caught.token));
         caught.holder.tell(HolderProgram.GO);
         awaitSuccessor(caught);
     }
 
-    /** If none comes, the verdicts say so. */
+    /**
+     * Waits until another holder has written with a higher token. A timeout is ignored here, because the final checks
+     * report it.
+     */
     private void awaitSuccessor(Caught caught) throws IOException, ShellException, InterruptedException {
         processes.await(PATIENCE, () -> evidence.resources.isOvertaken(caught.name, caught.token));
     }

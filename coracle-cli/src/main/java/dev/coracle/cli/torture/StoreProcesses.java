@@ -23,25 +23,31 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** The members and holders of a tortured store. Each is this program again, with the option {@link #PART}. */
+/**
+ * The member and lock-holder processes of a store under torture. Each is another instance of this program, started with
+ * the option {@link #PART}.
+ */
 final class StoreProcesses {
     static final String PART = "--part";
 
     private static final int HOLDERS = 3;
 
-    /** Less than the store's default limits add up to. It overrides the heap of {@link ThisProgram#SMALL}. */
+    /**
+     * The heap size of the members, which is less than the sum of the store's default limits. It overrides the heap
+     * size in {@link ThisProgram#SMALL}.
+     */
     private static final String HEAP = "-Xmx128m";
 
     private static final int LAST_PORT = 32_767;
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
-    /** Also read by the shutdown hook. */
+    /** The member processes. The shutdown hook also reads this list. */
     final List<Child> members = new CopyOnWriteArrayList<>();
 
     final List<Child> holders = new CopyOnWriteArrayList<>();
 
     private final Torture.Options options;
-    /** The last reports of the members that serve. */
+    /** The role that each serving member last reported, by member name. */
     private final Map<String, String> roles = new ConcurrentHashMap<>();
 
     StoreProcesses(Torture.Options options) {
@@ -49,9 +55,10 @@ final class StoreProcesses {
     }
 
     /**
-     * Is one of the processes, until the standard input ends.
+     * Runs this process as a member or a lock holder, until standard input is closed.
      *
-     * @param part the members' addresses; for a member also its index, its directory and its address for etcd's API
+     * @param part the members' addresses; for a member, followed by its index, its data directory and its etcd API
+     *     address
      */
     static void play(List<String> part, Consumer<String> out) throws IOException, InterruptedException {
         List<String> addresses = List.of(part.get(0).split(",", -1));
@@ -68,10 +75,10 @@ final class StoreProcesses {
         }
     }
 
-    /** Where the members listen: for each other and for Java's clients, and for etcd's clients. */
+    /** The members' addresses: {@code raft} for other members and Java clients, and {@code etcd} for etcd clients. */
     record Addresses(List<String> raft, List<String> etcd) {}
 
-    /** Starts all, and returns once the members serve and the holders have reached them. */
+    /** Starts all processes, and returns once the members are serving and the holders have connected. */
     Addresses start(Evidence evidence) throws IOException, ShellException, InterruptedException {
         List<String> free = freeAddresses(2 * options.nodes());
         List<String> addresses = free.subList(0, options.nodes());
@@ -93,7 +100,10 @@ final class StoreProcesses {
         return new Addresses(addresses, etcd);
     }
 
-    /** The ports lie below those that the system assigns, so that no other socket is given one while its member is down. */
+    /**
+     * Returns free loopback addresses. The ports are below the ephemeral range, so that the system cannot assign one to
+     * another socket while its member is down.
+     */
     private static List<String> freeAddresses(int count) throws IOException {
         InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
         List<String> addresses = new ArrayList<>();
@@ -120,7 +130,7 @@ final class StoreProcesses {
         return child;
     }
 
-    /** The member that says that it leads. */
+    /** Returns the member that last reported itself as the leader, if any. */
     Optional<Child> leader() {
         return members.stream()
                 .filter(member -> StoreMemberProgram.LEADS.equals(roles.get(member.name())))
@@ -134,14 +144,14 @@ final class StoreProcesses {
         child.start();
     }
 
-    /** Waits until every member has served in its present life. */
+    /** Waits until every member has begun serving since its last start. */
     void awaitMembers() throws IOException, ShellException, InterruptedException {
         if (!await(START_TIMEOUT, () -> roles.size() == members.size())) {
             throw new IOException("only " + roles.keySet() + " serve after " + Torture.text(START_TIMEOUT));
         }
     }
 
-    /** As {@link Waiting#until}, but throws as soon as a process has ended by itself. */
+    /** Like {@link Waiting#until}, but throws as soon as a child process exits unexpectedly. */
     boolean await(Duration timeout, Waiting.Condition condition)
             throws IOException, ShellException, InterruptedException {
         return Waiting.until(timeout, () -> {

@@ -9,11 +9,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** A run against the store: members and holders are started, killed and paused, and their reports are judged. */
+/**
+ * A torture run against the store. It starts, kills and pauses members and lock holders, and then checks their reports.
+ */
 final class StoreTorture implements Run {
     private static final Duration CALM_TIMEOUT = Duration.ofMinutes(1);
 
-    /** How often the crowd's lock must be handed over after the last fault. */
+    /** The number of times that the heavily contended lock must change hands after the last fault. */
     private static final int CALM_HANDOVERS = 50;
 
     private final Torture.Options options;
@@ -51,7 +53,9 @@ final class StoreTorture implements Run {
         }
     }
 
-    /** Kills and pauses members and holders while clients and a crowd use the store. Ends the holders afterwards. */
+    /**
+     * Kills and pauses members and lock holders while the client workloads use the store. Stops the holders afterward.
+     */
     private List<Check> injectFaults(List<String> addresses) throws IOException, ShellException, InterruptedException {
         try (StoreClients clients = new StoreClients()) {
             clients.start(addresses, options.seed());

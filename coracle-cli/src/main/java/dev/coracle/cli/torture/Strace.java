@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs strace on a live process to make its sync calls fail, take longer, or return without syncing. */
 final class Strace {
-    /** The injection that makes a sync slow, in microseconds. */
+    /** The strace injection that delays each sync. The delay is in microseconds. */
     static final String DELAY = "delay_enter=300000";
 
     private static final int ATTACH_SECONDS = 10;

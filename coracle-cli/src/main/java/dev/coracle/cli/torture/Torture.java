@@ -28,7 +28,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A run: members are started, tortured, left in peace, and judged. */
+/**
+ * A torture run against real member processes. It starts the members, injects faults, lets the cluster recover, and
+ * checks the results.
+ */
 final class Torture implements Run {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration CALM_TIMEOUT = Duration.ofMinutes(2);
@@ -39,10 +42,16 @@ final class Torture implements Run {
     private static final int RAFT_PORT = 60_061;
     private static final int WEB_PORT = 8_001;
     private static final Duration PROGRESS = Duration.ofSeconds(10);
-    /** Small files and few entries to catch up, so that all code is reached. */
+    /**
+     * Member options with small log segments and few catch-up entries, so that compaction and snapshot transfers are
+     * exercised.
+     */
     private static final List<String> OPTIONS =
             List.of("--segment-bytes", "262144", "--snapshot-entries", "1000", "--catch-up-entries", "100");
-    /** Still fewer, so that members fall behind within seconds and faults meet checkpoints. */
+    /**
+     * Member options with even more frequent snapshots, so that members fall behind within seconds and faults hit
+     * checkpoints in progress.
+     */
     private static final List<String> FREQUENT_OPTIONS = List.of(
             "--segment-bytes",
             "262144",
@@ -54,29 +63,29 @@ final class Torture implements Run {
     private final Options options;
     private final Consumer<String> out;
     private final Web web = new Web(Web.PATIENT);
-    /** Also read by the shutdown hook. */
+    /** The members under test. The shutdown hook also reads this list. */
     private final List<Member> members = new CopyOnWriteArrayList<>();
 
     private final List<Check> checks = new ArrayList<>();
-    /** Null if the members are memstores. */
+    /** The host-specific parts of the run, or null if the members are standalone memstore processes. */
     private final @Nullable Hosts hosts;
 
     /**
-     * What a run is asked for.
+     * The settings of a torture run.
      *
-     * @param time how long members are tortured
-     * @param nodes how many there are, 3 to 5
-     * @param faults what may be done to them; empty for all that there can be
-     * @param isLying whether syncs are lies
-     * @param isOnDisk whether the states are in RocksDB
+     * @param time how long faults are injected
+     * @param nodes the number of members, from 3 to 5
+     * @param faults the faults to inject; empty for all available faults
+     * @param isLying whether syncs report success without doing anything
+     * @param isOnDisk whether the state machines use RocksDB
      * @param isOfHosts whether the members are hosts with shards
-     * @param hasMoves whether those shards have three replicas, which are moved
-     * @param hasEntities whether those shards hold entities
-     * @param older the jar of an older version, with which all begin and from which they are upgraded; null for none
-     * @param withOlderMembers whether members of this version are told of those that are older, until there is none
-     * @param folder where everything goes
-     * @param mainClass what runs {@code memstore} as its first argument
-     * @param confined why this process has no namespaces of its own, null if it has
+     * @param hasMoves whether each shard has three replicas, which are moved during the run
+     * @param hasEntities whether the shards hold entities
+     * @param older the jar of an older version, which all members run first and are upgraded from; null for no upgrade
+     * @param withOlderMembers whether upgraded members are told that older members exist, until none is left
+     * @param folder the directory for all files of the run
+     * @param mainClass the main class that accepts {@code memstore} as its first argument
+     * @param confined the reason why this process has no private namespaces, or null if it has them
      */
     record Options(
             Duration time,
@@ -94,9 +103,12 @@ final class Torture implements Run {
             String mainClass,
             @Nullable String confined) {}
 
-    /** Something that had to hold, whether it did, and what was found. */
+    /** The result of one check: the property that was checked, whether it held, and the details. */
     record Check(String what, boolean held, String found) {
-        /** A check of so many cases. Without any it fails, since it has shown nothing. */
+        /**
+         * Creates the result of a check that examined {@code cases} cases. A check with no cases fails, because it
+         * proves nothing.
+         */
         static Check of(String what, long cases, String unit, List<String> violations) {
             if (violations.isEmpty()) {
                 return new Check(what, cases > 0, String.format(Locale.ROOT, "%,d %s", cases, unit));
@@ -105,7 +117,10 @@ final class Torture implements Run {
             return new Check(what, false, violations.size() + " times not: " + String.join("; ", first));
         }
 
-        /** A run that was starved of processor time has shown too little, even if all else holds. */
+        /**
+         * Checks that enough writes were acknowledged. A run that was starved of CPU time proves too little, even if
+         * all other checks pass.
+         */
         static Check ofLoad(long acknowledged, Duration time) {
             long least = Math.max(1, MIN_WRITES_PER_MINUTE * time.toSeconds() / 60);
             return new Check(
@@ -114,13 +129,13 @@ final class Torture implements Run {
                     String.format(Locale.ROOT, "%,d, and %,d are required", acknowledged, least));
         }
 
-        /** Its line in a report. */
+        /** Formats this result as a line of the report. */
         String line() {
             return String.format(Locale.ROOT, "  %-44s %s   %s", what, held ? "ok" : "FAILED", found);
         }
     }
 
-    /** What was asked for cannot be had on this machine. */
+    /** Signals that a requested fault is not available on this machine. */
     static final class NotHereException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -129,7 +144,6 @@ final class Torture implements Run {
         }
     }
 
-    /** A run that has not begun. */
     Torture(Options options, Consumer<String> out) {
         this.options = options;
         this.out = out;
@@ -143,7 +157,7 @@ final class Torture implements Run {
 
     @Override
     public List<Check> run() throws IOException, ShellException, InterruptedException, NotHereException {
-        // In an upgrade somebody joins.
+        // An upgrade adds one member, so reserve a place for it.
         int most = options.older == null ? options.nodes : options.nodes + 1;
         Lab lab = Lab.build(options.folder, most, options.confined, options.isLying);
         try (hosts) {
@@ -151,7 +165,7 @@ final class Torture implements Run {
             startMembers(lab);
             torture(lab, faults);
         } finally {
-            // What was interrupted still has to be cleaned up; a second interruption ends that, too.
+            // Clear the interrupt so that the cleanup can run. A second interrupt aborts the cleanup too.
             boolean wasInterrupted = Thread.interrupted();
             members.forEach(Member::kill);
             lab.close();
@@ -234,7 +248,7 @@ final class Torture implements Run {
         launch.addAll(
                 isNewer
                         ? ThisProgram.command(ThisProgram.SMALL, options.mainClass)
-                        // A jar names those that it needs.
+                        // A jar's manifest lists its dependencies.
                         : ThisProgram.command(ThisProgram.SMALL, String.valueOf(options.older), options.mainClass));
         if (hosts != null) {
             launch.addAll(List.of("torture", Hosts.AS_HOST));
@@ -252,7 +266,7 @@ final class Torture implements Run {
         }
     }
 
-    /** False if one did not start because another program has taken its port. */
+    /** Starts all members. Returns false if one could not start because another program had taken its port. */
     private boolean startAll(Lab lab, Path cluster) throws IOException, ShellException, InterruptedException {
         StringBuilder text = new StringBuilder();
         for (Member member : members) {
@@ -313,7 +327,7 @@ final class Torture implements Run {
         List<Step> plan = options.isLying
                 ? Plan.powerCuts(options.time)
                 : Plan.of(options.seed, options.nodes, faults, options.time);
-        // The writes behind the last fault do not count as load.
+        // Count only the writes acknowledged up to the last fault as load.
         long acknowledged;
         if (options.older != null) {
             upgrade(lab, nemesis, new Progress(recorder));
@@ -322,7 +336,7 @@ final class Torture implements Run {
             nemesis.run(plan, options.time, new Progress(recorder));
             acknowledged = recorder.acknowledged();
         } else {
-            // Not in an upgrade: older versions take no backups, or incomplete ones.
+            // Backups are not tested during an upgrade, because older versions take no backups or incomplete ones.
             try (Backups backups = new Backups(options, members, clients, recorder)) {
                 backups.start();
                 nemesis.run(plan, options.time, new Progress(recorder));
@@ -382,7 +396,7 @@ final class Torture implements Run {
                 new Upgrade.Programs() {
                     @Override
                     public void give(Member member, boolean isNewer) {
-                        // Data directories are there: no start asks for their origin any more.
+                        // The data directory already exists, so the restart needs no bootstrap or join options.
                         member.replace(
                                 process(lab, member.index(), isNewer), memberOptions(isNewer && withOlderMembers[0]));
                     }
@@ -424,7 +438,7 @@ final class Torture implements Run {
                 upgrade.snapshotsToNewer() + " by the newer one, " + upgrade.snapshotsToOlder() + " by the older one");
     }
 
-    /** What a member holds, in words; "none" without an answer. */
+    /** Returns a description of a member's state, with its hash, or "none" if the member does not respond. */
     private String state(Member member) throws InterruptedException {
         JsonNode digest = web.json(member.process(), "/digest");
         String hash = hosts == null
@@ -433,7 +447,10 @@ final class Torture implements Run {
         return digest.isMissingNode() ? "none" : digest.path("entries").asText() + " entries, " + hash;
     }
 
-    /** Reads every key that was ever asked for; what was written once shows by itself whether it is there. */
+    /**
+     * Reads every key that was ever used, and checks the keys that were written only once against the outcomes of their
+     * writes.
+     */
     private void readBack(Clients clients, Recorder recorder) throws InterruptedException {
         Map<Long, Web.Answer> found = new TreeMap<>();
         int unread = 0;
@@ -464,7 +481,7 @@ final class Torture implements Run {
                         : back.done().size() + " of " + back.refused() + " done" + some(back.done()));
     }
 
-    /** Names the first few of some writes. */
+    /** Describes the first few of the given writes, for an error message. */
     static String some(List<OnceWrite> writes) {
         List<OnceWrite> first = writes.subList(0, Math.min(SHOWN, writes.size()));
         return ", among them "
@@ -515,7 +532,7 @@ final class Torture implements Run {
         say("");
     }
 
-    /** Tells how far the clients are. */
+    /** Periodically prints the clients' progress. */
     private final class Progress implements Runnable {
         private final Recorder recorder;
         private final long beginNanos = System.nanoTime();
@@ -543,7 +560,7 @@ final class Torture implements Run {
         return Duration.ofNanos(System.nanoTime() - beginNanos);
     }
 
-    /** A duration as reports have it. */
+    /** Formats a duration in seconds for the report. */
     static String text(Duration duration) {
         return String.format(Locale.ROOT, "%.1f s", duration.toMillis() / 1e3);
     }

@@ -31,9 +31,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * The command {@code torture}: real processes under real faults. What needs mounts and networks is done by a second
- * process of this program in namespaces of its own, so that the system takes everything back when that one ends, however
- * it ends.
+ * The {@code torture} command, which injects real faults into real processes. Faults that need mounts or virtual
+ * networks run in a second instance of this program with private namespaces, so that the operating system cleans up
+ * however that process ends.
  */
 @Command(
         name = "torture",
@@ -163,16 +163,17 @@ public final class TortureCommand implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help message and exit.")
-    @SuppressWarnings("unused") // The parser ends when it is set.
+    @SuppressWarnings("unused") // Picocli stops parsing when this is set.
     private boolean help;
 
     @Spec
     private CommandSpec spec;
 
     /**
-     * A command that has no arguments yet.
+     * Creates the command.
      *
-     * @param mainClass a class on this process's class path whose {@code main} takes commands as its first argument
+     * @param mainClass a class on this process's class path whose {@code main} takes a command name as its first
+     *     argument
      */
     public TortureCommand(String mainClass) {
         this.mainClass = mainClass;
@@ -216,7 +217,8 @@ public final class TortureCommand implements Callable<Integer> {
                 print(HostProgram.run(hostArguments, isOnDisk, hasEntities));
                 return CommandLine.ExitCode.SOFTWARE;
             }
-            // Signals need no namespaces.
+            // Run directly if already inside the namespaces, if none are available, or for the store, whose faults are
+            // only signals.
             if (isInside || confined != null || isOfStore) {
                 return torture();
             }
@@ -241,9 +243,12 @@ public final class TortureCommand implements Callable<Integer> {
         }
     }
 
-    // ---- the process outside
+    // ---- the outer process
 
-    /** Namespaces for mounts, networks and processes; all members end with the first process in there. */
+    /**
+     * Returns the command prefix that creates private mount, network and PID namespaces. All members die when the first
+     * process in those namespaces exits.
+     */
     private static List<String> unshare() throws InterruptedException {
         List<String> command = new ArrayList<>(
                 List.of("unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"));
@@ -259,7 +264,10 @@ public final class TortureCommand implements Callable<Integer> {
         return command;
     }
 
-    /** Runs the same command inside. It ends when its standard input does, so also when this process is killed. */
+    /**
+     * Runs this command again inside the private namespaces. That process exits when its standard input is closed, and
+     * therefore also when this process is killed.
+     */
     private int again(List<String> unshare) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(unshare);
         command.addAll(ThisProgram.command(List.of(), mainClass));
@@ -313,7 +321,7 @@ public final class TortureCommand implements Callable<Integer> {
         return inside.waitFor();
     }
 
-    // ---- the process that does it
+    // ---- the process that runs the test
 
     private int torture() throws IOException, InterruptedException {
         long chosen = seed == null ? 0 : seed;
@@ -340,7 +348,7 @@ public final class TortureCommand implements Callable<Integer> {
         if (isInside) {
             endWithInput(System.in, main);
         }
-        // For a JVM whose signals cannot be handled, and for whatever else calls exit.
+        // Kill the members on exit, in case this JVM cannot handle signals or other code calls System.exit.
         Runtime.getRuntime().addShutdownHook(new Thread(torture::kill, "torture-kill"));
         int status = INTERRUPTED;
         try {
@@ -367,14 +375,14 @@ public final class TortureCommand implements Callable<Integer> {
         }
     }
 
-    /** Interrupts a thread when an input ends. */
+    /** Interrupts the thread {@code main} when the stream {@code in} reaches its end. */
     static void endWithInput(InputStream in, Thread main) {
         Thread watch = new Thread(
                 () -> {
                     try {
                         in.transferTo(OutputStream.nullOutputStream());
                     } catch (IOException e) {
-                        // As its end.
+                        // Treat a read error as the end of the stream.
                     }
                     main.interrupt();
                 },
@@ -395,7 +403,7 @@ public final class TortureCommand implements Callable<Integer> {
         return faults == null ? Set.of() : EnumSet.copyOf(faults);
     }
 
-    /** What decides about the plan besides the seed. */
+    /** Returns the command-line options that determine the fault plan, apart from the seed. */
     private String options() {
         return (nodes == null ? "" : " --nodes " + nodes)
                 + (minutes == null ? "" : " --minutes " + minutes.toPlainString())

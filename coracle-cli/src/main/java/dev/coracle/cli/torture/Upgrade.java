@@ -15,11 +15,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A rolling upgrade under load: all members run an older version in the beginning, and this one in the end. The next step
- * is taken when the one before is done: the member serves, so it has all that was committed when it was asked.
+ * Performs a rolling upgrade under load, from an older version to the current one. Each step starts only after the
+ * previous step's member serves requests again, which means that it has caught up with the committed entries.
  */
 final class Upgrade {
-    /** How many entries behind a snapshot members keep for those that are behind. */
+    /** The number of log entries that members keep before a snapshot, so that lagging members can catch up. */
     static final int CATCH_UP_ENTRIES = 50;
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -37,22 +37,22 @@ final class Upgrade {
     private int snapshotsToNewer;
     private int snapshotsToOlder;
 
-    /** What runs members, in both versions. */
+    /** Creates the member processes of either version. */
     interface Programs {
-        /** The member, which is down, has this program from its next start on. */
+        /** Sets the version that a stopped member runs from its next start on. */
         void give(Member member, boolean isNewer);
 
-        /** A member that is not there yet, and joins through another one when it is started. */
+        /** Creates a new member that joins the cluster via the member {@code through} when it is started. */
         Member joiner(int index, boolean isNewer, Member through) throws IOException;
     }
 
     /**
-     * An upgrade that has not begun.
+     * Prepares an upgrade without starting it.
      *
-     * @param members all that run, in the older version; gets the one that joins
-     * @param nemesis watches that none ends by itself
-     * @param progress called now and then
-     * @param out told what is done
+     * @param members the running members, all of the older version; the joining member is added to this list
+     * @param nemesis checks that no member exits unexpectedly
+     * @param progress called periodically
+     * @param out receives a description of each action
      */
     Upgrade(List<Member> members, Nemesis nemesis, Programs programs, Runnable progress, Consumer<String> out) {
         this.members = members;
@@ -62,25 +62,25 @@ final class Upgrade {
         this.out = out;
     }
 
-    /** The steps that were not done, and what was waited for in vain. */
+    /** Returns descriptions of the steps that failed, each with the condition that timed out. */
     List<String> failures() {
         return failures;
     }
 
-    /** How many members of this version have come back to where only a snapshot of the older one could bring them. */
+    /** Returns how often a member of the current version has caught up by a snapshot from the older version. */
     int snapshotsToNewer() {
         return snapshotsToNewer;
     }
 
-    /** How many members of the older version have come back to where only a snapshot of this one could bring them. */
+    /** Returns how often a member of the older version has caught up by a snapshot from the current version. */
     int snapshotsToOlder() {
         return snapshotsToOlder;
     }
 
     /**
-     * Does the steps. They begin spread over the time, unless those before took longer.
+     * Executes the steps of the upgrade. They are spread evenly over {@code time}, unless earlier steps take longer.
      *
-     * @param moves the steps; one that fails is followed by the others all the same
+     * @param moves the steps; a failed step does not prevent the later ones
      */
     void run(List<Move> moves, Duration time) throws IOException, ShellException, InterruptedException {
         if (!await(PATIENCE, () -> Waiting.all(members, member -> snapshotIndex(member) > 0))) {
@@ -96,7 +96,7 @@ final class Upgrade {
 
     private void make(Move move) throws IOException, ShellException, InterruptedException {
         if (move.isJoiner()) {
-            // Through one that it need not be told of: whoever is there hands it on to the leader.
+            // Any member will do as the contact, because it forwards the join request to the leader.
             Member joiner = programs.joiner(move.member(), move.isNewer(), members.get(0));
             say(joiner.name() + " joins in " + version(move));
             joiner.start();
@@ -124,7 +124,8 @@ final class Upgrade {
         }
         boolean needsSnapshot = false;
         if (move.fallsBehind()) {
-            // What a member may have got after it was asked is less than this at the rate of these clients.
+            // Add a margin for the entries that the member received after it was asked. At the clients' rate, they are
+            // fewer than this.
             long needed = last + 2L * CATCH_UP_ENTRIES;
             needsSnapshot = last > 0
                     && await(
@@ -178,7 +179,7 @@ final class Upgrade {
         });
     }
 
-    /** The end of a member's log; 0 if it does not tell. */
+    /** Returns the last index of a member's log, or 0 if the member does not report it. */
     private long lastIndex(Member member) throws IOException, ShellException, InterruptedException {
         long[] last = new long[1];
         await(PATIENCE, () -> {
@@ -190,7 +191,7 @@ final class Upgrade {
         return last[0];
     }
 
-    /** The index of a member's newest snapshot; -1 without an answer. */
+    /** Returns the index of a member's newest snapshot, or -1 if the member does not respond. */
     private long snapshotIndex(Member member) throws InterruptedException {
         JsonNode debug = web.json(member.process(), "/debug");
         Matcher index = SNAPSHOT.matcher(debug.at("/storage/snapshot").asText());

@@ -12,9 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The file system that a member has for itself. */
+/** The private file system of one member. */
 final class Volume {
-    /** More than the watermark below which the log takes no proposals (128 MiB), and room for snapshots and segments. */
+    /**
+     * The size of a volume. It covers the 128 MiB of free space below which the log refuses proposals, plus snapshots
+     * and log segments.
+     */
     private static final int MEBIBYTES = 320;
 
     private static final int UNMOUNT_ATTEMPTS = 50;
@@ -22,37 +25,39 @@ final class Volume {
     private static final int SMALLEST = 4_096;
 
     /**
-     * The number of FS_IOC_SHUTDOWN, _IOR('X', 125, __u32), on the processors that most have; 2 is "without writing the
-     * journal". Perl refuses an ioctl on a constant, hence the variable.
+     * A Perl script that shuts down file systems with the ioctl FS_IOC_SHUTDOWN. The request number is _IOR('X', 125,
+     * __u32) on common CPU architectures, and the argument 2 means "without flushing the journal". Perl refuses a
+     * constant as an ioctl argument, so the script uses a variable.
      */
     private static final String SHUT_DOWN =
             "for (@ARGV) { my $how = pack('L', 2); open(my $f, '<', $_) or die \"$_: $!\";"
                     + " ioctl($f, 0x8004587d, $how) or die \"FS_IOC_SHUTDOWN: $!\\n\"; }";
 
-    /** What it is made of. */
+    /** The ways to implement a volume. */
     enum Kind {
-        /** ext4 in a file, mounted through a loop device: it can be full, and lose its power. */
+        /** An ext4 image file mounted through a loop device. Supports full-disk and power-cut faults. */
         EXT4,
-        /** A tmpfs with a size: it can be full. */
+        /** A tmpfs with a size limit. Supports full-disk faults. */
         TMPFS,
-        /** A folder among others. */
+        /** An ordinary directory. Supports neither full-disk nor power-cut faults. */
         FOLDER
     }
 
     private final Kind kind;
     private final Path image;
     private final Path root;
-    /** Mount options, besides those that all have. */
+    /** The mount options for an ext4 volume. */
     private final String options;
 
     private final List<Path> ballast = new ArrayList<>();
     private boolean mounted;
 
     /**
-     * A volume that is not made yet.
+     * Describes a volume without creating it.
      *
-     * @param folder where its image and its root are
-     * @param lying whether its syncs will be lies: then nothing else may bring its contents to the disk either
+     * @param folder the directory that holds the volume's image file and mount point
+     * @param lying whether syncs will be skipped; if so, the volume must not write its contents to disk in the
+     *     background either
      */
     Volume(Kind kind, Path folder, String name, boolean lying) {
         this.kind = kind;
@@ -61,7 +66,7 @@ final class Volume {
         this.options = lying ? "loop,commit=300,noauto_da_alloc" : "loop";
     }
 
-    /** Where it is mounted. */
+    /** Returns the volume's mount point. */
     Path root() {
         return root;
     }
@@ -71,7 +76,7 @@ final class Volume {
         return root.resolve("data");
     }
 
-    /** Deletes the data directory, so that no loss of power brings it back. */
+    /** Deletes the data directory and syncs the deletion, so that a power cut cannot bring the directory back. */
     void wipe() throws IOException, ShellException, InterruptedException {
         Folders.delete(data());
         sync();
@@ -101,20 +106,20 @@ final class Volume {
         }
     }
 
-    /** Makes it, empty, and mounts it. */
+    /** Creates and mounts an empty volume. */
     void create() throws IOException, ShellException, InterruptedException {
         Files.createDirectory(root);
         if (kind == Kind.EXT4) {
             try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
                 file.setLength((long) MEBIBYTES << 20);
             }
-            // No blocks that root alone may use: members may be root's.
+            // Reserve no blocks for root, because the members may run as root.
             Shell.run("mkfs.ext4", "-q", "-F", "-m", "0", image.toString());
         }
         mount();
     }
 
-    /** Mounts it, after {@link #unmount}. */
+    /** Mounts the volume, for example after {@link #unmount}. */
     void mount() throws ShellException, InterruptedException {
         switch (kind) {
             case EXT4 -> Shell.run("mount", "-t", "ext4", "-o", options, image.toString(), root.toString());
@@ -126,26 +131,26 @@ final class Volume {
         mounted = true;
     }
 
-    /** Cuts the power of volumes at the same moment: what is not on the disk by now never will be. */
+    /** Cuts the power of several volumes simultaneously. Data that has not reached the disk yet is lost. */
     static void cutPower(List<Volume> volumes) throws ShellException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("perl", "-e", SHUT_DOWN));
         volumes.forEach(volume -> command.add(volume.root.toString()));
         Shell.run(command);
     }
 
-    /** Brings all that was written to the disk, whatever the processes that wrote it believe of their syncs. */
+    /** Flushes all written data to the disk, even if the writers' own syncs were skipped. */
     void sync() throws ShellException, InterruptedException {
         Shell.run("sync", "-f", root.toString());
     }
 
-    /** Takes all space that is left. */
+    /** Fills all remaining space on the volume. */
     void fill() throws IOException, ShellException, InterruptedException {
         long piece = root.toFile().getUsableSpace();
         while (piece >= SMALLEST) {
             Path file = root.resolve("ballast-" + ballast.size());
             ballast.add(file);
             try {
-                // Takes blocks without writing them, so the image stays small.
+                // fallocate reserves blocks without writing them, so the image file stays small.
                 Shell.run("fallocate", "-l", String.valueOf(piece), file.toString());
                 piece = root.toFile().getUsableSpace();
             } catch (ShellException e) {
@@ -158,7 +163,7 @@ final class Volume {
         }
     }
 
-    /** Gives back what {@link #fill} took, for good: what was only deleted would be there again after a loss of power. */
+    /** Frees the space that {@link #fill} took, and syncs the deletion so that a power cut cannot undo it. */
     void free() throws IOException, ShellException, InterruptedException {
         for (Path file : ballast) {
             Files.deleteIfExists(file);
@@ -167,7 +172,7 @@ final class Volume {
         sync();
     }
 
-    /** Unmounts it, once nobody uses it any more. */
+    /** Unmounts the volume, retrying while it is still in use. */
     void unmount() throws ShellException, InterruptedException {
         for (int attempt = 1; mounted; attempt++) {
             try {

@@ -5,25 +5,25 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** Waits for what processes do, of which nothing tells: asks them again and again. */
+/** Helpers that wait for other processes by polling them. */
 final class Waiting {
     private static final int POLL_MILLIS = 50;
 
     private Waiting() {}
 
-    /** What has to come true. */
+    /** A condition to wait for. */
     @FunctionalInterface
     interface Condition {
         boolean holds() throws IOException, ShellException, InterruptedException;
     }
 
-    /** Asks a member something. */
+    /** A predicate that is evaluated by querying a member. */
     @FunctionalInterface
     interface Question {
         boolean isTrueOf(Member member) throws InterruptedException;
     }
 
-    /** Tells whether something is true of all members; asks none after the first of which it is not. */
+    /** Checks whether a predicate is true of all members. Stops at the first member for which it is false. */
     static boolean all(List<Member> members, Question question) throws InterruptedException {
         for (Member member : members) {
             if (!question.isTrueOf(member)) {
@@ -33,7 +33,7 @@ final class Waiting {
         return true;
     }
 
-    /** Waits until something holds, but not longer than so long; tells whether it holds. */
+    /** Waits until a condition holds or the timeout expires, and returns whether the condition holds. */
     static boolean until(Duration timeout, Condition condition)
             throws IOException, ShellException, InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What the watches of all keys have heard. Every revision changes a key, so each must hear of one revision after the other,
- * and all must hear the same. For all threads.
+ * Checks the events that the watches on all keys have received. Every revision changes a key, so each watch must
+ * receive consecutive revisions, and all watches must receive the same events. Thread-safe.
  */
 final class Watchers {
     private final Map<String, Long> nextRevisions = new TreeMap<>();
@@ -17,7 +17,7 @@ final class Watchers {
     private final List<String> violations = new ArrayList<>();
     private int calls;
 
-    /** A watcher begins, for the first time or in a new process. */
+    /** Records that a watcher has started or restarted at the given revision. */
     synchronized void begin(String watcher, long fromRevision) {
         nextRevisions.put(watcher, fromRevision);
     }
@@ -38,7 +38,7 @@ final class Watchers {
         return nextRevisions.size();
     }
 
-    /** The watchers that have not got as far as a revision. */
+    /** Describes the watchers that have not yet received the given revision. */
     synchronized List<String> behind(long revision) {
         return nextRevisions.entrySet().stream()
                 .filter(next -> next.getValue() <= revision)
@@ -46,7 +46,10 @@ final class Watchers {
                 .toList();
     }
 
-    /** The verdict, once all should have heard of a revision. */
+    /**
+     * Checks that no watcher has missed or duplicated a revision. Call this when all watchers should have reached
+     * {@code revision}.
+     */
     synchronized Check noGapOrRepetition(long revision) {
         List<String> all = new ArrayList<>(violations);
         all.addAll(behind(revision));

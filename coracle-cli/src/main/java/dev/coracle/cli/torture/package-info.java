@@ -1,4 +1,6 @@
-/** Real processes under real faults, and whether their clients saw one map. */
+/**
+ * The torture test, which injects real faults into real processes and checks that their clients saw consistent data.
+ */
 @NullMarked
 package dev.coracle.cli.torture;
 

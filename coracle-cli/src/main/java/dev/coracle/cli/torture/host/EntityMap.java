@@ -20,10 +20,13 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The hosts' map with an entity for each key. It answers as a memstore does. For all threads. */
+/**
+ * The torture test's key-value map, implemented with one entity per key. Its responses match those of the memstore
+ * example server. Thread-safe.
+ */
 public final class EntityMap implements ServedMap {
     static final int SHARDS = 2;
-    /** Its rows only fill the log. */
+    /** A table whose rows exist only to make the log grow faster. */
     private static final Table<Long, String> PADDING = Table.of("padding", Long.class, String.class);
 
     static final EntityType<String> TYPE =
@@ -54,7 +57,7 @@ public final class EntityMap implements ServedMap {
         this.entries = entries;
     }
 
-    /** The map of the hosts that a client reaches. */
+    /** Returns a map that sends its requests through the given client. */
     public static EntityMap of(HostClient client) {
         return new EntityMap(Entities.of(client, TYPE));
     }
@@ -76,7 +79,7 @@ public final class EntityMap implements ServedMap {
         return Refusal.in(failure).map(notFound -> "").orElseThrow(() -> RaftException.of(failure));
     }
 
-    /** Entities have no stale reads. */
+    /** Performs a linearizable read, because entities do not support stale reads. */
     @Override
     public Answer readStale(long key) {
         return send(key, null);

@@ -8,26 +8,29 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Collections;
 
-/** Notes the hosts' housekeeping in a file, so that it can be counted after they were killed. */
+/**
+ * Appends the hosts' storage events, such as snapshots, to a file, so that they can be counted after the hosts are
+ * killed.
+ */
 public final class Events implements StorageObserver {
-    /** What is noted, a line each time. */
+    /** The kinds of storage event. Each occurrence is one line of the file. */
     public enum Event {
-        /** Only a round of housekeeping frees a segment. */
+        /** A log segment was deleted, which shows that log compaction has run. */
         SEGMENT_FREED,
         /** A replica has written a snapshot. */
         SNAPSHOT_WRITTEN,
-        /** A replica has got its leader's snapshot. */
+        /** A replica has received a snapshot from its leader. */
         SNAPSHOT_RECEIVED
     }
 
     private final Path file;
 
-    /** The events in a file, which all hosts share. */
+    /** Creates an event log in {@code file}, which all hosts share. */
     public Events(Path file) {
         this.file = file;
     }
 
-    /** How often an event was noted. */
+    /** Returns how often an event has been recorded. */
     public int count(Event event) throws IOException {
         return Files.exists(file) ? Collections.frequency(Files.readAllLines(file), event.name()) : 0;
     }

@@ -27,21 +27,24 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.UnaryOperator;
 
 /**
- * The process of a tortured host. It takes a memstore's arguments, and serves the part of a memstore's web API that torture
- * uses, so the same code starts, hurts and judges both.
+ * The program of a host process in the torture test. It accepts the arguments of the memstore example server and serves
+ * the part of its web API that the test uses, so the same test code works for both.
  */
 public final class HostProgram {
-    /** The option with the addresses of all hosts, separated by commas. */
+    /** The option that lists the addresses of all hosts, separated by commas. */
     public static final String FOUNDERS = "--founders";
-    /** The option with the file of the {@link Events}. */
+    /** The option that names the file for {@link Events}. */
     public static final String EVENTS = "--events";
-    /** The option with the file of the bank's bookings. */
+    /** The option that names the file for the bank's bookings. */
     public static final String STATEMENT = "--statement";
 
-    /** The option with the number of replicas of each shard; 0 for one on every host. */
+    /** The option that sets the number of replicas of each shard. 0 means a replica on every host. */
     public static final String REPLICAS = "--replicas";
 
-    /** Stands between the result of a stale read and the member id of the replica that has served it. */
+    /**
+     * The separator, in the response to a stale read, between the value and the member ID of the replica that served
+     * it.
+     */
     public static final String BY_REPLICA = ", replica ";
 
     private static final int SEGMENT_BYTES = 256 << 10;
@@ -88,7 +91,10 @@ public final class HostProgram {
         return BankHost.declare(RaftHost.builder(), statement).shards(ShardedMap.NAME, map, ShardedMap.SHARDS);
     }
 
-    /** Each process has its own fee, as during a deployment. A host that was away for a few seconds needs snapshots. */
+    /**
+     * Returns a host builder for the entity workloads. Each process uses a random fee, like different releases during a
+     * deployment. Snapshots are frequent, so a host that was down for a few seconds needs one.
+     */
     private static RaftHostBuilder withEntities(Path statement) {
         System.setProperty(
                 LedgerHost.FEE_PROPERTY,
@@ -104,7 +110,7 @@ public final class HostProgram {
     }
 
     private void serve(HostPort address) throws IOException {
-        // Otherwise each answer waits 40 ms for an acknowledgement of its header.
+        // Set TCP_NODELAY. Otherwise each response waits 40 ms for the acknowledgment of its header.
         System.setProperty("sun.net.httpserver.nodelay", "true");
         HttpServer server = HttpServer.create(new InetSocketAddress(address.host(), address.port()), 0);
         server.setExecutor(Executors.newCachedThreadPool());
@@ -147,8 +153,8 @@ public final class HostProgram {
     }
 
     /**
-     * The hashes of the map. It fails unless this host is ready, and each group
-     * has all its voters, and no others than the present hosts.
+     * Responds with the hashes of the map. Fails unless this host is ready and each group has all its voters, all of
+     * them on current hosts.
      */
     private Answer digest() {
         RaftStatus own = host.memberStatus().join();

@@ -10,14 +10,17 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The map of {@link Shard}s inside a host. */
+/** The key-value map that a host serves from its {@link Shard} state machines. */
 record MachineMap(RaftHost host, GroupType<Shard.Request, String, Shard> type, ShardedMap map) implements ServedMap {
     @Override
     public Answer send(long key, @Nullable String value) {
         return map.send(key, value);
     }
 
-    /** The answer names the replica, since one that moves here starts empty, and may have less than its predecessor. */
+    /**
+     * Reads a key from the local replica. The response names the replica, because a replica that has moved here starts
+     * empty and may be behind its predecessor.
+     */
     @Override
     public Answer readStale(long key) {
         String group = map.groupOf(key);
@@ -29,7 +32,10 @@ record MachineMap(RaftHost host, GroupType<Shard.Request, String, Shard> type, S
         return new Answer(answer.status(), answer.text() + HostProgram.BY_REPLICA + replica.id());
     }
 
-    /** Reads this host's replicas, unless replicas move. */
+    /**
+     * Returns a summary of each shard. Reads the local replica if the shard is on every host, and otherwise uses a
+     * client.
+     */
     @Override
     public List<String> summaries(List<PlacementStatus.Group> shards) {
         return shards.stream()

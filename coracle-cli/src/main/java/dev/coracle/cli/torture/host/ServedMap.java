@@ -5,13 +5,16 @@ import dev.coracle.examples.demo.Web.Answer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The map as a host serves it on its web port. */
+/** The key-value map that a host serves over HTTP. */
 interface ServedMap {
-    /** Writes a value, or reads linearizably if it is null. */
+    /** Writes {@code value}, or reads the key linearizably if {@code value} is null. */
     Answer send(long key, @Nullable String value);
 
     Answer readStale(long key);
 
-    /** The number of entries and their hash, with a space between them, for each part of the map. They are read linearizably. */
+    /**
+     * Returns, for each part of the map, its number of entries and their hash, separated by a space. The reads are
+     * linearizable.
+     */
     List<String> summaries(List<PlacementStatus.Group> shards);
 }

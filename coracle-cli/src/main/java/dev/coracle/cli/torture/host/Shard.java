@@ -11,21 +11,24 @@ import java.util.HexFormat;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The state machine of one shard: a map of texts. Each result is a value, or empty if there is none. */
+/**
+ * The state machine of one shard, which maps strings to strings. Each result is a value, or the empty string if there
+ * is none.
+ */
 interface Shard extends QueryableStateMachine<Shard.Request, String> {
     /** A command or a query. */
     sealed interface Request {}
 
-    /** A command. Its padding only fills the log. */
+    /** A command that sets a key. The padding exists only to make the log grow faster. */
     record Put(String key, String value, String padding) implements Request {}
 
-    /** A query. */
+    /** A query for the value of a key. */
     record Get(String key) implements Request {}
 
     /** The query for the {@link #summary}. */
     record Summary() implements Request {}
 
-    /** The value at a key; empty if there is none. */
+    /** Returns the value of a key, or the empty string if it has none. */
     String value(String key);
 
     /** Sets the value at a key. */
@@ -46,14 +49,14 @@ interface Shard extends QueryableStateMachine<Shard.Request, String> {
         return query instanceof Get get ? value(get.key()) : summary();
     }
 
-    /** The number of entries and their hash, with a space between them. */
+    /** Returns the number of entries and their hash, separated by a space. */
     default String summary() {
         Map<String, String> entries = entries();
         return entries.size() + " "
                 + HexFormat.of().toHexDigits(entries.toString().hashCode());
     }
 
-    /** A shard on the heap. */
+    /** A shard that keeps its entries in memory. */
     final class OnHeap implements Shard {
         record State(Map<String, String> entries) {}
 

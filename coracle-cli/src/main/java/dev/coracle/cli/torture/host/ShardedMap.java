@@ -10,14 +10,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/** The hosts' map, as a client inside or outside a host uses it. It answers as a memstore does. For all threads. */
+/**
+ * A client of the hosts' sharded key-value map, used inside or outside a host. Its responses match those of the
+ * memstore example server. Thread-safe.
+ */
 public final class ShardedMap {
     /** How many shards there are. */
     public static final int SHARDS = 6;
 
     static final String NAME = "map";
 
-    /** With it, about 100 writes fill a segment of the shared log, which then begins a round of housekeeping. */
+    /**
+     * The padding added to each write. About 100 padded writes fill a segment of the shared log, which triggers log
+     * compaction.
+     */
     static final String PADDING = "x".repeat(2_048);
 
     private final Shards<Shard.Request, String> shards;
@@ -26,12 +32,15 @@ public final class ShardedMap {
         this.shards = shards;
     }
 
-    /** The map of the hosts that a client reaches. */
+    /** Returns a map that sends its requests through the given client. */
     public static ShardedMap of(HostClient client, boolean isOnDisk) {
         return new ShardedMap(client.shards(NAME, type(isOnDisk)));
     }
 
-    /** Snapshots are frequent, and a host that was away for a few seconds needs them. */
+    /**
+     * Returns the group type of the shards. Snapshots are frequent, so a host that was down for a few seconds needs
+     * one.
+     */
     static GroupType<Shard.Request, String, Shard> type(boolean isOnDisk) {
         return GroupType.<Shard.Request, String, Shard>of(
                         NAME,
@@ -42,7 +51,7 @@ public final class ShardedMap {
                 .catchUpEntries(10);
     }
 
-    /** Writes a value, or reads linearizably if it is null. */
+    /** Writes {@code value}, or reads the key linearizably if {@code value} is null. */
     public Answer send(long key, @Nullable String value) {
         String text = String.valueOf(key);
         return await(
@@ -51,7 +60,7 @@ public final class ShardedMap {
                         : shards.of(key).propose(new Shard.Put(text, value, PADDING)));
     }
 
-    /** The name of the group that has a key. */
+    /** Returns the name of the shard that holds a key. */
     String groupOf(long key) {
         return shards.groupName(shards.indexOf(key));
     }

@@ -1,4 +1,4 @@
-/** What {@code torture --hosts} runs in each process: a host with a sharded map. */
+/** The program that {@code torture --hosts} runs in each process: a host with a sharded key-value map. */
 @NullMarked
 package dev.coracle.cli.torture.host;
 
