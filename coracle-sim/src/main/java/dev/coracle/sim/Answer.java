@@ -4,7 +4,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers how a request ended, and insists that it ends once. */
+/** A callback that records the outcome of a request, and checks that the request completes only once. */
 class Answer<T extends @Nullable Object> implements Reply<T> {
     private int ends;
     private @Nullable T result;

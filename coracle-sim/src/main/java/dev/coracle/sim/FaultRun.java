@@ -7,16 +7,15 @@ import java.util.Random;
 import java.util.function.LongFunction;
 
 /**
- * A cluster that works for some simulated seconds under every fault that the simulated world knows: messages lost, late
- * and out of order, links cut, disks and state machines that stand still, power that goes at any moment and in the middle
- * of any write, also in that of all nodes at once. Then the world heals, and what the nodes hold is compared with what
- * they answered.
+ * The result of running a simulated cluster for a few seconds under all supported faults: lost, delayed and reordered
+ * messages, cut links, stalled disks and state machines, and power cuts. A power cut may hit one node or all, even in
+ * the middle of a write. Afterward the faults are repaired, and the nodes' states are checked against their responses.
  *
- * @param trace depends on every message that was delivered, and when
- * @param acknowledged how many writes were acknowledged
- * @param reads how many linearizable reads were done
- * @param restores how often a snapshot was restored since the nodes' last starts
- * @param numbers what was written, in the order in which it was applied
+ * @param trace a hash of all delivered messages and their delivery times
+ * @param acknowledged the number of acknowledged writes
+ * @param reads the number of completed linearizable reads
+ * @param restores the number of snapshots that the nodes have restored since they last started
+ * @param numbers the written numbers, in the order in which they were applied
  */
 public record FaultRun(long trace, int acknowledged, int reads, int restores, List<Long> numbers) {
     private static final long SECOND = 1_000_000_000;
@@ -25,10 +24,10 @@ public record FaultRun(long trace, int acknowledged, int reads, int restores, Li
     static final int MAX_PROPOSAL_BYTES = 2_000;
 
     /**
-     * Runs the world of a seed.
+     * Runs the simulation for one seed.
      *
-     * @param storages makes the disk of a node
-     * @throws AssertionError that names the seed, if anything is not as it must be
+     * @param storages creates the storage of a node
+     * @throws AssertionError if a check fails; the message names the seed
      */
     public static FaultRun of(long seed, LongFunction<? extends SimStorage> storages) {
         try {
@@ -97,7 +96,7 @@ public record FaultRun(long trace, int acknowledged, int reads, int restores, Li
             }
             heal();
             Check.that(cluster.runUntil(() -> cluster.leader() != 0, 10 * SECOND), "no leader after all was mended");
-            // An entry of the last term commits whatever earlier terms have left behind.
+            // Write in the latest term, which also commits the entries left over from earlier terms.
             for (int i = 0; i < 5; i++) {
                 workload.write(cluster.node(cluster.leader()));
                 cluster.run(SECOND / 2);
@@ -141,7 +140,7 @@ public record FaultRun(long trace, int acknowledged, int reads, int restores, Li
                         }
                     }
                 }
-                // A leader that stands still knows least of what it has missed.
+                // Often pause the leader, because a paused leader is the most likely node to act on outdated state.
                 case 16, 17, 18 -> {
                     long paused = cluster.leader() != 0 && random.nextBoolean() ? cluster.leader() : id;
                     cluster.pause(paused, random.nextInt((int) (30 * SimCluster.TICK_NANOS)));

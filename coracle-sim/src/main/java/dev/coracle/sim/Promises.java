@@ -5,12 +5,12 @@ import dev.coracle.raft.Message;
 import java.util.TreeMap;
 
 /**
- * What nodes have promised by sending messages, and must remember through every crash: a term that was seen is not
- * left, and a vote is given once in it (Figure 2, "persistent state"). Who asks for votes has voted for itself. Every method
- * throws if a promise is broken.
+ * Checks that nodes remember their term and vote across crashes (Figure 2 of the Raft paper, "persistent state"). A
+ * node must never return to an earlier term, and may vote only once per term. A node that requests votes has voted for
+ * itself. Every method throws if one of these rules is violated.
  */
 public final class Promises {
-    /** Of one node. */
+    /** The highest term and the votes that one node has revealed in its messages. */
     private static final class Given {
         private long term;
         private final TreeMap<Long, Long> votes = new TreeMap<>();
@@ -18,10 +18,10 @@ public final class Promises {
 
     private final TreeMap<Long, Given> given = new TreeMap<>();
 
-    /** Of nodes that have said nothing yet. */
+    /** Creates a checker that has seen no messages yet. */
     public Promises() {}
 
-    /** Hears of every message that leaves a node. */
+    /** Checks a message against its sender's earlier terms and votes. Call this for every message that a node sends. */
     public void onSend(Message message) {
         long voter = message.from();
         if (message instanceof Message.Vote) {
@@ -37,7 +37,7 @@ public final class Promises {
         }
     }
 
-    /** A node starts again with a term. */
+    /** Checks that a node restarts with a term no lower than any term that it has used before. */
     public void onStart(long id, long term) {
         Check.that(term >= of(id).term, "node %d starts in term %d, and was in %d", id, term, of(id).term);
     }

@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A state machine that keeps every number it was given, in order; the answer is the index. */
+/** A state machine that appends each number to a list. Each command returns its log index. */
 final class Register implements StateMachine {
     private List<Long> numbers = new ArrayList<>();
     private long lastIndex;
@@ -21,7 +21,7 @@ final class Register implements StateMachine {
     private int openPins;
     private ConfState configuration = ConfState.EMPTY;
 
-    /** What to propose for a number: the number and some bytes more. */
+    /** Encodes a command that holds {@code number}, padded to {@code size} bytes. */
     static byte[] command(long number, int size) {
         return ByteBuffer.allocate(Math.max(8, size)).putLong(number).array();
     }

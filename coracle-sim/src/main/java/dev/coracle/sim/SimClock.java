@@ -2,11 +2,14 @@ package dev.coracle.sim;
 
 import dev.coracle.node.Clock;
 
-/** Time that passes when told to. It begins before zero, since a monotonic clock may stand anywhere. */
+/**
+ * A clock that advances only when told to. It starts at a negative value, because a monotonic clock has an arbitrary
+ * origin.
+ */
 public final class SimClock implements Clock {
     private long now = -2_000_000_000L;
 
-    /** A clock two seconds before zero. */
+    /** Creates a clock set to minus two seconds. */
     public SimClock() {}
 
     @Override
@@ -14,7 +17,7 @@ public final class SimClock implements Clock {
         return now;
     }
 
-    /** Lets time pass. */
+    /** Advances the clock by {@code nanos} nanoseconds. */
     public void advance(long nanos) {
         now += nanos;
     }

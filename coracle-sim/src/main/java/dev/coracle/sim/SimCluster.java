@@ -25,16 +25,17 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes in a simulated world. One thread gives all their agents their turns, in an order that the seed decides; a disk is
- * slow when its writer misses turns. The same seed, and the same calls, give the same run.
+ * A deterministic simulation of a cluster of Raft nodes. A single thread runs the agents of all nodes, in an order that
+ * the seed determines. A slow disk is simulated by skipping its writer agent. The same seed and the same calls always
+ * produce the same run.
  */
 public final class SimCluster {
-    /** The length of a tick; an election timeout is ten. */
+    /** The length of a tick. An election timeout is ten ticks. */
     public static final long TICK_NANOS = 10_000_000;
 
     private static final long GROUP = 0;
 
-    /** What outlives a crash, and the running node if there is one. */
+    /** A member's state that survives crashes, and its running node if there is one. */
     private static final class Member {
         private final long id;
         private final SimStorage storage;
@@ -69,14 +70,14 @@ public final class SimCluster {
 
     private record Turn(Member member, Agent agent) {}
 
-    /** Who leads in a term, and since which of its starts. */
+    /** The leader of a term, and the number of the start in which that node became leader. */
     private record Reign(long leader, int run) {}
 
     /**
-     * A world without nodes, whose disks are {@link SimLogStore}s.
+     * Creates an empty cluster whose nodes will use {@link SimLogStore}s.
      *
-     * @param stateMachines makes the state machine of a node that starts, empty
-     * @param settings changes the nodes' configuration
+     * @param stateMachines creates an empty state machine each time a node starts
+     * @param settings customizes the nodes' configuration
      */
     public SimCluster(
             long seed, LongFunction<? extends StateMachine> stateMachines, UnaryOperator<NodeConfig.Builder> settings) {
@@ -84,11 +85,11 @@ public final class SimCluster {
     }
 
     /**
-     * A world without nodes.
+     * Creates an empty cluster whose nodes will use the given storage.
      *
-     * @param storages makes the disk of a node that is added, empty
-     * @param stateMachines makes the state machine of a node that starts, empty
-     * @param settings changes the nodes' configuration
+     * @param storages creates the empty storage of each node that is added
+     * @param stateMachines creates an empty state machine each time a node starts
+     * @param settings customizes the nodes' configuration
      */
     public SimCluster(
             long seed,
@@ -117,7 +118,7 @@ public final class SimCluster {
         restart(id);
     }
 
-    /** Starts a node again from what its disk holds. It does not run then if its power went meanwhile. */
+    /** Restarts a node from its storage. The node stays down if a scheduled power cut strikes during the start. */
     public void restart(long id) {
         Member member = member(id);
         Check.that(member.node == null, "node %d runs", id);
@@ -167,7 +168,7 @@ public final class SimCluster {
         member.applierStallsUntil = clock.nanoTime();
     }
 
-    /** Takes a node's power at once: memory is lost, and the disk keeps what it must and what chance will have. */
+    /** Cuts a node's power immediately. Its disk keeps all synced data and a random part of the unsynced data. */
     public void crash(long id) {
         Member member = member(id);
         member.node = null;
@@ -177,46 +178,48 @@ public final class SimCluster {
         network.disconnect(id);
     }
 
-    /** Takes a node's power at one of its next operations on the disk. */
+    /** Schedules a power cut for one of a node's next disk operations. */
     public void crashInWrite(long id) {
         member(id).storage.crashAfter(random.nextInt(20));
     }
 
     /**
-     * Sets how often, in a thousand steps, a disk stands still for up to half an election timeout, and a state machine for
-     * up to three.
+     * Sets the probability of a stall in each step, in thousandths. A disk stalls for up to half an election timeout,
+     * and a state machine for up to three election timeouts.
      */
     public void setStalls(int perMille) {
         stallsPerMille = perMille;
     }
 
-    /** Lets a node's disk stand still: what is written meanwhile is not durable. */
+    /** Stalls a node's disk for the given time, during which no write becomes durable. */
     public void stallDisk(long id, long nanos) {
         member(id).diskStallsUntil = clock.nanoTime() + nanos;
     }
 
-    /** Lets a node's state machine stand still. */
+    /** Stalls a node's state machine for the given time. */
     public void stallApplier(long id, long nanos) {
         member(id).applierStallsUntil = clock.nanoTime() + nanos;
     }
 
-    /** Lets a node's process stand still: messages arrive and wait. */
+    /** Pauses a node's process for the given time. Incoming messages are queued meanwhile. */
     public void pause(long id, long nanos) {
         member(id).pausedUntil = clock.nanoTime() + nanos;
     }
 
-    /** Until when a node's process stands still, or stood. */
+    /** Returns the time at which a node's latest pause ends or ended. */
     public long pausedUntil(long id) {
         return member(id).pausedUntil;
     }
 
-    /** Lets a moment pass: messages arrive, and most agents have a turn. */
+    /**
+     * Advances the simulation by one short step, which delivers the messages that are due and runs most agents once.
+     */
     public void step() {
         clock.advance(50_000 + random.nextInt(1_500_000));
         network.deliverDue();
         turns.clear();
         for (Member member : members.values()) {
-            // A snapshot may have come in.
+            // Receiving a snapshot writes to disk, which may have triggered a scheduled power cut.
             crashIfPowerWent(member);
             if (random.nextInt(1000) < stallsPerMille) {
                 member.diskStallsUntil = clock.nanoTime() + random.nextInt((int) (5 * TICK_NANOS));
@@ -258,8 +261,8 @@ public final class SimCluster {
     }
 
     /**
-     * A term has one leader, which does not lead in it again after a crash that took what it said as leader; and neither
-     * term nor commit nor applied index of a running node ever falls.
+     * Checks a node's invariants. Each term has at most one leader, which must not lead that term again after a crash.
+     * The term, commit index and applied index of a running node never decrease.
      */
     private void check(Member member) {
         if (member.node == null) {
@@ -283,12 +286,15 @@ public final class SimCluster {
         member.before = view;
     }
 
-    /** Lets time pass. */
+    /** Runs the simulation for the given simulated time. */
     public void run(long nanos) {
         runUntil(() -> false, nanos);
     }
 
-    /** Lets time pass until something holds, but not more than {@code nanos}; tells whether it holds. */
+    /**
+     * Runs the simulation until a condition holds or {@code nanos} have passed, and returns whether the condition
+     * holds.
+     */
     public boolean runUntil(BooleanSupplier condition, long nanos) {
         long end = clock.nanoTime() + nanos;
         while (clock.nanoTime() - end < 0) {
@@ -300,7 +306,7 @@ public final class SimCluster {
         return condition.getAsBoolean();
     }
 
-    /** The ids of all nodes, running or not, ascending. */
+    /** Returns the IDs of all nodes, running or not, in ascending order. */
     public List<Long> ids() {
         return List.copyOf(members.keySet());
     }
@@ -310,7 +316,7 @@ public final class SimCluster {
         return member(id).node != null;
     }
 
-    /** A running node. */
+    /** Returns the node with the given ID, which must be running. */
     public RaftNode node(long id) {
         RaftNode node = member(id).node;
         if (node == null) {
@@ -328,7 +334,10 @@ public final class SimCluster {
         return stateMachine;
     }
 
-    /** A running node that leads, in the highest term if there are several that think so; 0 if there is none. */
+    /**
+     * Returns the ID of the leader, or 0 if there is none. If several running nodes consider themselves the leader,
+     * returns the one with the highest term.
+     */
     public long leader() {
         long leader = 0;
         long term = -1;
@@ -344,17 +353,17 @@ public final class SimCluster {
         return leader;
     }
 
-    /** A node's disk. */
+    /** Returns a node's storage. */
     public SimStorage storage(long id) {
         return member(id).storage;
     }
 
-    /** A node's log in a world of {@link SimLogStore}s. */
+    /** Returns a node's log. The cluster must use {@link SimLogStore}s. */
     public SimLogStore log(long id) {
         return (SimLogStore) storage(id);
     }
 
-    /** A node's snapshots in a world of {@link SimLogStore}s. */
+    /** Returns a node's snapshot store. The cluster must use {@link SimLogStore}s. */
     public SimSnapshotStore snapshots(long id) {
         return log(id).snapshots();
     }
@@ -364,12 +373,12 @@ public final class SimCluster {
         return network;
     }
 
-    /** The time of the world. */
+    /** Returns the simulation's clock. */
     public SimClock clock() {
         return clock;
     }
 
-    /** The chance of the world, for whoever acts in it. */
+    /** Returns the simulation's seeded random number generator, which test code should also use. */
     public Random random() {
         return random;
     }

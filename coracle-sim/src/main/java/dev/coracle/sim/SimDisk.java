@@ -25,24 +25,24 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk in memory that forgets, in a {@link #crash}, what was not synced, as a real one behind a page cache may.
+ * An in-memory disk that can lose unsynced changes in a {@link #crash}, like a real disk behind a page cache.
  *
  * <ul>
- *   <li>Of what was written to a file since its last sync, each sector of 512 bytes is found as any of these writes, or
- *       the sync, left it; so are its sizes.
- *   <li>Of the names created, changed and deleted in a directory since it was last synced, any survive: most file systems
- *       keep their order, none promises it.
- *   <li>A sync that fails forgets what it should have written, and the next one succeeds without it.
- *   <li>A file that {@link DiskFile#truncate} makes longer has a hole, which takes space only when it is written.
+ *   <li>After a crash, each 512-byte sector of a file has its content from the last sync or from any later write. The
+ *       same holds for the file's size.
+ *   <li>Any subset of the directory changes (creations, renames and deletions) since the directory's last sync may
+ *       survive. Most file systems preserve their order, but none guarantees it.
+ *   <li>A failed sync discards the changes that it should have written, and the next sync succeeds without them.
+ *   <li>Extending a file with {@link DiskFile#truncate} creates a hole, which takes no space until it is written.
  * </ul>
  *
- * <p>Each {@link #process} holds locks of its own. What survives is up to the argument of {@code crash} alone; everything
- * is the same in every run.
+ * <p>Each {@link #process} holds its own file locks. The disk is deterministic: what survives a crash depends only on
+ * the argument of {@code crash}.
  */
 public final class SimDisk {
-    /** What a process does with the disk. */
+    /** The kinds of disk operation into which a fault can be injected. */
     public enum Operation {
-        /** {@link Disk#createDirectories}, each directory that is created. */
+        /** {@link Disk#createDirectories}, reported once for each directory that it creates. */
         CREATE_DIRECTORY,
         /** {@link Disk#open}. */
         OPEN,
@@ -60,16 +60,16 @@ public final class SimDisk {
         SYNC,
         /** {@link DiskFile#truncate}. */
         TRUNCATE,
-        /** {@link Disk#link}, with the new name. */
+        /** {@link Disk#link}, reported with the path of the new link. */
         LINK
     }
 
-    /** Decides about each operation whether it fails. */
+    /** A hook that can make any disk operation fail. */
     @FunctionalInterface
     public interface Fault {
         /**
-         * Called before each operation; what it throws is what the operation throws, without having any effect but that of
-         * a {@link ShortWriteException}.
+         * Called before each operation. If this method throws, the operation throws the same exception and has no
+         * effect, except for the partial write of a {@link ShortWriteException}.
          */
         void before(Operation operation, Path path) throws IOException;
     }
@@ -79,18 +79,18 @@ public final class SimDisk {
         private static final long serialVersionUID = 1L;
         private final int bytes;
 
-        /** Lets the first {@code bytes} of what is written have an effect, and no more. */
+        /** Creates an exception that lets only the first {@code bytes} bytes of a write take effect. */
         public ShortWriteException(int bytes) {
             super("Input/output error after " + bytes + " bytes");
             this.bytes = bytes;
         }
     }
 
-    /** The machine is about to {@link #crash}: nothing has an effect any more. */
+    /** Signals that the power is off and a {@link #crash} is imminent, so operations no longer have any effect. */
     public static final class PowerOffException extends IOException {
         private static final long serialVersionUID = 1L;
 
-        /** What every operation throws from then on. */
+        /** Creates the exception that every operation throws while the power is off. */
         public PowerOffException() {
             super("the power is off");
         }
@@ -102,31 +102,33 @@ public final class SimDisk {
 
     private final Directory root;
 
-    /** What a crash may take, in the order in which it was done. */
+    /** The unsynced changes, which a crash may lose, in the order in which they were made. */
     private final List<Unsynced> unsynced = new ArrayList<>();
 
     private Fault fault = NO_FAULT;
-    /** What {@link #names} has found; a disk sees the same paths again and again. */
+    /** A cache for {@link #names}, because the same paths are used repeatedly. */
     private final Map<Path, List<String>> namesOf = new HashMap<>();
 
     private long capacityBytes = Long.MAX_VALUE;
     private long usedBytes;
     private boolean hardLinks = true;
-    /** How often all processes ended. */
+    /** The number of crashes and kills so far. */
     private int crashes;
 
     private int processes;
     private long durableChanges;
 
-    /** Counts modifications, in place of a clock. */
+    /** A counter of modifications, used instead of a clock for modification times. */
     private long modifications;
 
-    /** An empty disk without limit. */
+    /** Creates an empty disk with unlimited capacity. */
     public SimDisk() {
         root = new Directory();
     }
 
-    /** The disk of {@code original} as all processes left it that ended there just now, and what it may still forget. */
+    /**
+     * Creates a copy of {@code original}, including its unsynced changes, as if all its processes had just been killed.
+     */
     private SimDisk(SimDisk original) {
         IdentityHashMap<Node, Node> copies = new IdentityHashMap<>();
         root = (Directory) copy(original.root, copies);
@@ -138,7 +140,9 @@ public final class SimDisk {
         modifications = original.modifications;
     }
 
-    /** Another disk with the same content, durable and not, without faults, locks and open files. */
+    /**
+     * Returns a copy of this disk with the same synced and unsynced content, but without faults, locks or open files.
+     */
     public synchronized SimDisk copy() {
         return new SimDisk(this);
     }
@@ -169,22 +173,22 @@ public final class SimDisk {
         return copy;
     }
 
-    /** The disk as another process sees it. */
+    /** Returns a view of this disk for a new process, which has its own open files and locks. */
     public synchronized Disk process() {
         return new View(processes++);
     }
 
-    /** Sets what decides about failures from now on. */
+    /** Installs the hook that decides which operations fail from now on. */
     public synchronized void setFault(Fault newFault) {
         fault = newFault;
     }
 
-    /** Ends all failures. */
+    /** Removes the fault hook, so that operations no longer fail. */
     public synchronized void clearFault() {
         fault = NO_FAULT;
     }
 
-    /** Fails the {@code n}th operation of a kind from now on, counted from 1, and no other. */
+    /** Returns a fault that fails only the {@code n}th operation of the given kind, counting from 1. */
     public static Fault failing(Operation failing, int n) {
         int[] count = {0};
         return (operation, path) -> {
@@ -194,7 +198,7 @@ public final class SimDisk {
         };
     }
 
-    /** Fails the {@code n}th operation of any kind from now on, counted from 1, and all that follow. */
+    /** Returns a fault that fails the {@code n}th operation of any kind, counting from 1, and all later operations. */
     public static Fault dyingAt(int n) {
         int[] count = {0};
         return (operation, path) -> {
@@ -204,33 +208,39 @@ public final class SimDisk {
         };
     }
 
-    /** Sets whether {@link Disk#link} is supported, as it is at first. A crash does not change this. */
+    /** Sets whether {@link Disk#link} is supported. The default is true, and the setting survives crashes. */
     public synchronized void setHardLinks(boolean supported) {
         hardLinks = supported;
     }
 
-    /** Limits the bytes of all files together. */
+    /** Limits the total size of all files. */
     public synchronized void setCapacity(long bytes) {
         capacityBytes = bytes;
     }
 
-    /** The bytes of all files together, without their holes. */
+    /** Returns the total size of all files, excluding holes. */
     public synchronized long usedBytes() {
         return usedBytes;
     }
 
-    /** All processes end, as if by a signal, and the machine goes on: only open files and locks are gone. */
+    /**
+     * Simulates killing all processes while the machine keeps running. Open files and locks are released, and no data
+     * is lost.
+     */
     public synchronized void kill() {
         crashes++;
         root.kill();
     }
 
-    /** How many changes a {@link #crash} would take or leave, each by itself. */
+    /** Returns the number of unsynced changes, each of which a {@link #crash} may keep or lose independently. */
     public synchronized int unsynced() {
         return unsynced.size();
     }
 
-    /** The machine stops and starts again: open files and locks are gone, and so is what chance takes of the rest. */
+    /**
+     * Simulates a power cut and a reboot. Open files and locks are released, and a random subset of the unsynced
+     * changes is lost.
+     */
     public void crash(RandomSource random) {
         crashKeeping(change -> random.next(2) == 0);
     }
@@ -258,27 +268,30 @@ public final class SimDisk {
         });
     }
 
-    // ---- what would be left
+    // ---- inspecting the durable state
 
-    /** Counts what may have changed what is durable: while it stays the same, so does that. */
+    /** Returns a counter that increases whenever the disk's durable content may have changed. */
     public synchronized long durableChanges() {
         return durableChanges;
     }
 
-    /** Counts how often all processes ended, by a signal or with the machine. */
+    /** Returns the number of crashes and kills so far. */
     public synchronized int crashes() {
         return crashes;
     }
 
-    /** The names in a directory that a crash now could not take away, sorted; none if it could take the directory. */
+    /**
+     * Returns the sorted names in a directory that would certainly survive a crash now. Returns an empty list if the
+     * directory itself might not survive.
+     */
     public synchronized List<String> durableNames(Path directory) {
         return durable(directory) instanceof Directory found ? List.copyOf(found.durableNames.keySet()) : List.of();
     }
 
     /**
-     * What a crash now would leave of a file in any case: so many bytes from a position on, or fewer at its end.
+     * Returns up to {@code most} bytes of a file's durable content, starting at the position {@code from}.
      *
-     * @return null if it could take the file itself
+     * @return the bytes, or null if the file itself might not survive a crash
      */
     public synchronized byte @Nullable [] durableBytes(Path file, int from, int most) {
         if (!(durable(file) instanceof FileNode found)) {
@@ -312,9 +325,9 @@ public final class SimDisk {
     }
 
     /**
-     * Flips a bit of a file on the medium, as if it had rotten: whoever reads finds it changed.
+     * Simulates bit rot by flipping one bit in a file's stored content.
      *
-     * @return whether the file is there and so long
+     * @return true if the file exists and is long enough
      */
     public synchronized boolean rot(Path file, int position, int bit) {
         if (!(durable(file) instanceof FileNode found) || position >= Math.min(found.durableSize, found.size)) {
@@ -327,8 +340,8 @@ public final class SimDisk {
     }
 
     /**
-     * Removes a directory with all that is in it, durably, as anybody may while processes have files open there: those go on
-     * to write them.
+     * Durably removes a directory and its contents, as an external program might. Processes that have files open there
+     * can keep writing to them.
      */
     public synchronized void remove(Path directory) {
         Node node = find(directory);
@@ -343,7 +356,7 @@ public final class SimDisk {
         durableChanges++;
     }
 
-    /** Visits a file once for each of its names. */
+    /** Visits all files under a node. A file with several hard links is visited once per link. */
     private static void forEachFile(Node node, Consumer<FileNode> visitor) {
         if (node instanceof FileNode file) {
             visitor.accept(file);
@@ -352,7 +365,7 @@ public final class SimDisk {
         }
     }
 
-    /** The names that lead to a path from the root. */
+    /** Splits a path into its name elements, starting from the root. */
     private List<String> names(Path path) {
         return namesOf.computeIfAbsent(path, absent -> {
             List<String> names = new ArrayList<>();
@@ -376,7 +389,7 @@ public final class SimDisk {
     }
 
     private sealed interface Node permits Directory, FileNode {
-        /** Becomes what is durable of it. */
+        /** Resets this file or directory to its durable state, as after a crash. */
         void restart();
 
         void kill();
@@ -386,7 +399,7 @@ public final class SimDisk {
     private sealed interface Unsynced {
         Node of();
 
-        /** Makes it durable. */
+        /** Makes this change durable. */
         void keep();
 
         Unsynced copy(UnaryOperator<Node> nodes);
@@ -410,7 +423,7 @@ public final class SimDisk {
         }
     }
 
-    /** A name is given, taken away, or both. */
+    /** A directory change that adds a name, removes a name, or does both (a rename). */
     private record NameChange(
             Directory of,
             @Nullable String removed,
@@ -421,7 +434,7 @@ public final class SimDisk {
                 names.remove(removed, node);
             }
             if (added != null) {
-                // Also the name that it got by a change that did not survive.
+                // Remove the node's other names too, including one from an earlier change that the crash lost.
                 names.values().removeIf(node::equals);
                 names.put(added, node);
             }
@@ -450,7 +463,7 @@ public final class SimDisk {
         }
     }
 
-    /** A sector as a write left it; null if that is all zeros. */
+    /** An unsynced write to one sector. {@code bytes} is the sector's new content, or null if it is all zeros. */
     private static final class SectorChange implements Unsynced {
         private final FileNode file;
         private final int sector;
@@ -479,8 +492,9 @@ public final class SimDisk {
     }
 
     /**
-     * The bytes of a file, without end. A sector of zeros takes no memory: logs fill their files with zeros ahead of what
-     * they write. The arrays of the others are never changed, so that contents and changes share them.
+     * The content of a file, as a sparse and unbounded array of sectors. All-zero sectors take no memory, because logs
+     * preallocate their files with zeros. Sector arrays are never modified, so contents and unsynced changes can share
+     * them.
      */
     private static final class Content {
         private static final byte[] ZEROS = new byte[SECTOR_BYTES];
@@ -532,7 +546,7 @@ public final class SimDisk {
             set(position / SECTOR_BYTES, after);
         }
 
-        /** Leaves zeros from a position on. */
+        /** Sets all bytes from {@code position} on to zero. */
         void cut(int position) {
             int sector = position / SECTOR_BYTES;
             int kept = position % SECTOR_BYTES;
@@ -553,7 +567,7 @@ public final class SimDisk {
         private int size;
         private int durableSize;
 
-        /** From here to its end the file takes no space. A crash does not change this. */
+        /** The offset from which the rest of the file is a hole that takes no space. A crash does not change it. */
         private int holeStart = NO_HOLE;
 
         private int links = 1;
@@ -585,7 +599,7 @@ public final class SimDisk {
             }
         }
 
-        /** What is not durable will not become so any more, unless it is written again. */
+        /** Discards this file's unsynced changes, so that they become durable only if they are written again. */
         void loseChanges() {
             durableSize = size;
             forget(this);
@@ -599,7 +613,7 @@ public final class SimDisk {
             kill();
         }
 
-        /** Notes that one of its names is gone. */
+        /** Records that one hard link to this file was removed, and frees its space if that was the last. */
         void unlink() {
             if (--links == 0) {
                 usedBytes -= space();
@@ -730,7 +744,7 @@ public final class SimDisk {
             }
         }
 
-        /** A file has at most one name in each directory. */
+        /** Creates a hard link. This simulation allows a file at most one name in each directory. */
         @Override
         public void link(Path existing, Path name) throws IOException {
             synchronized (SimDisk.this) {

@@ -16,18 +16,18 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log on a simulated disk. A crash keeps what was synced, and of the records since then as many as chance will have,
- * from the first one on. It may come in the middle of a write.
+ * A Raft log on a simulated disk. A crash keeps all synced records and a random prefix of the unsynced ones. A crash
+ * may happen in the middle of a write.
  */
 public final class SimLogStore implements LogStore, SimStorage {
-    /** One record of the log; exactly one of the three is there. */
+    /** One log record: an entry, a hard state or a snapshot. Exactly one of the three is non-null. */
     private record Record(
             long group,
             @Nullable Entry entry,
             @Nullable HardState hardState,
             @Nullable SnapshotMetadata snapshot) {}
 
-    /** What of a group's durable records decides whether a hard state may wait. */
+    /** The parts of a group's durable state that determine whether syncing a new hard state can be deferred. */
     private static final class Durable {
         private HardState hardState = HardState.EMPTY;
         private long newestSnapshot;
@@ -44,7 +44,7 @@ public final class SimLogStore implements LogStore, SimStorage {
     private boolean lostPower;
     private final AtomicLong syncs = new AtomicLong();
 
-    /** An empty log beside a snapshot store. */
+    /** Creates an empty log that uses the given snapshot store. */
     public SimLogStore(SimSnapshotStore snapshotStore) {
         this.snapshotStore = snapshotStore;
         this.durable = new MemoryLogStore(snapshotStore.durable(), Long.MAX_VALUE);
@@ -88,12 +88,12 @@ public final class SimLogStore implements LogStore, SimStorage {
         broken = true;
     }
 
-    /** Sets how long an entry may be. */
+    /** Sets the maximum size of an entry, in bytes. */
     public void setMaxEntryBytes(int value) {
         maxEntryBytes = value;
     }
 
-    /** Sets whether there is room for more proposals. */
+    /** Sets whether the log reports enough free space to accept proposals. */
     public void setSpace(boolean value) {
         space = value;
     }
@@ -164,7 +164,10 @@ public final class SimLogStore implements LogStore, SimStorage {
         syncs.incrementAndGet();
     }
 
-    /** Tells whether only a commit is new in it, and no snapshot waits to be committed. */
+    /**
+     * Checks whether syncing a record can be deferred: it only advances the commit index, and no snapshot is waiting to
+     * be committed.
+     */
     private boolean mayWait(Record record) {
         HardState next = record.hardState;
         Durable last = group(record.group);

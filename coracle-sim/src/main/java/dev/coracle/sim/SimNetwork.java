@@ -13,11 +13,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A network that loses, delays, duplicates and reorders messages, and that can be cut into parts. */
+/** A simulated network that loses, delays, duplicates and reorders messages, and that can be partitioned. */
 public final class SimNetwork {
     private static final long RETRY_NANOS = 1_000_000;
 
-    /** Something that happens at a moment; the number keeps those of one moment in order. */
+    /** An action scheduled for the time {@code at}. The sequence number orders events that have the same time. */
     private record Event(long at, long number, Runnable action) implements Comparable<Event> {
         @Override
         public int compareTo(Event other) {
@@ -41,25 +41,25 @@ public final class SimNetwork {
     private long transferNanos;
     private long trace = 0xcbf29ce484222325L;
 
-    /** A sound network over a clock, with chance from {@code random}. */
+    /** Creates a network without faults, which uses the given clock and random number generator. */
     public SimNetwork(SimClock clock, Random random) {
         this.clock = clock;
         this.random = random;
     }
 
-    /** Sets how many of a hundred messages are lost, and how many arrive twice. */
+    /** Sets the percentages of messages that are lost and duplicated. */
     public void setFaults(int newLossPercent, int newDuplicatePercent) {
         lossPercent = newLossPercent;
         duplicatePercent = newDuplicatePercent;
     }
 
-    /** Sets how long messages travel; they overtake each other when the two differ. */
+    /** Sets the minimum and maximum message delay. Messages can be reordered if the two values differ. */
     public void setDelay(long minNanos, long maxNanos) {
         minDelayNanos = minNanos;
         maxDelayNanos = maxNanos;
     }
 
-    /** Sets how much longer than other messages a snapshot travels. */
+    /** Sets the additional delay of snapshots, compared with other messages. */
     public void setTransferTime(long nanos) {
         transferNanos = nanos;
     }
@@ -79,12 +79,12 @@ public final class SimNetwork {
         cut.add(new Link(from, to));
     }
 
-    /** Mends everything that was cut. */
+    /** Repairs all links that were cut. */
     public void heal() {
         cut.clear();
     }
 
-    /** Lets every message arrive whose time has come. */
+    /** Delivers all messages whose arrival time has been reached. */
     public void deliverDue() {
         Event next = events.peek();
         while (next != null && next.at <= clock.nanoTime()) {
@@ -94,24 +94,27 @@ public final class SimNetwork {
         }
     }
 
-    /** A number that depends on every message that was delivered, and when. */
+    /** Returns a hash of all delivered messages and their delivery times. */
     public long trace() {
         return trace;
     }
 
-    /** What the nodes have said. */
+    /** Returns the checker of the terms and votes in the nodes' messages. */
     Promises promises() {
         return promises;
     }
 
-    /** A node's connection; a new one of the same id replaces the one before, as a restart does. */
+    /**
+     * Connects a node, and returns its transport. Connecting the same ID again replaces the earlier transport, as a
+     * restart does.
+     */
     Transport connect(long id, SnapshotStore snapshots) {
         Endpoint endpoint = new Endpoint(id, snapshots);
         endpoints.put(id, endpoint);
         return endpoint;
     }
 
-    /** Ends a node's connection: what is on its way to it is lost. */
+    /** Disconnects a node. Messages in flight to it are lost. */
     void disconnect(long id) {
         Endpoint endpoint = endpoints.get(id);
         if (endpoint != null) {
@@ -191,7 +194,7 @@ public final class SimNetwork {
             if (message instanceof Message.InstallSnapshot) {
                 schedule(delay(), () -> report(group, message.to(), true));
             } else if (random.nextInt(4) == 0) {
-                // Most losses are never noticed.
+                // Only occasionally tell the sender that the peer is unreachable. Most losses go unnoticed.
                 schedule(delay(), () -> {
                     if (inbound != null) {
                         inbound.unreachable(group, message.to());

@@ -9,16 +9,18 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
 
-/** Snapshots on a simulated disk: durable when committed, gone before. */
+/**
+ * A snapshot store on a simulated disk. A snapshot is durable once it is committed, and is lost in a crash before that.
+ */
 public final class SimSnapshotStore implements SnapshotStore {
     private final MemorySnapshotStore durable = new MemorySnapshotStore();
 
     private volatile boolean full;
 
-    /** A store without snapshots. */
+    /** Creates an empty snapshot store. */
     public SimSnapshotStore() {}
 
-    /** Sets whether there is no room for another snapshot. */
+    /** Sets whether the disk is too full to store another snapshot. */
     public void setFull(boolean value) {
         full = value;
     }

@@ -5,27 +5,30 @@ import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import java.util.Random;
 
-/** The disk of a simulated node, and what opens a log and snapshots on it. It outlives the node's crashes. */
+/** The storage of a simulated node, which holds its log and snapshots and survives its crashes. */
 public interface SimStorage {
-    /** Stands for no crash in {@link #crashAfter}. */
+    /** The argument of {@link #crashAfter} that cancels a scheduled crash. */
     int NEVER = -1;
 
     /**
-     * Opens the log as a process does that starts. What was opened before is of no use any more.
+     * Opens the log, as a starting process does. Any previously opened log becomes unusable.
      *
-     * @throws StorageException if the log is refused, or if the power goes while it is being opened
+     * @throws StorageException if the stored log is rejected, or if the power fails while it is being opened
      */
     LogStore openLog() throws StorageException;
 
-    /** The snapshots beside the log that was opened last. */
+    /** Returns the snapshot store that belongs to the most recently opened log. */
     SnapshotStore snapshots();
 
-    /** Lets the power go after so many more operations on the disk; {@link #NEVER} takes that back. */
+    /** Schedules a power cut after the given number of disk operations. {@link #NEVER} cancels it. */
     void crashAfter(int operations);
 
-    /** Tells whether the power went, so that nothing that the node does has an effect on the disk. */
+    /** Checks whether the power has failed, after which the node's actions no longer affect the disk. */
     boolean hasLostPower();
 
-    /** The power goes, unless it went before, and comes back: what must be durable is there, the rest as chance will. */
+    /**
+     * Cuts the power, unless it has already failed, and restores it. All synced data survives, along with a random part
+     * of the unsynced data.
+     */
     void crash(Random random);
 }

@@ -15,11 +15,11 @@ import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Clients that write numbers and read, on any node, and know what may be true afterwards. */
+/** Simulated clients that write numbers and read on random nodes, and check the results and the final state. */
 final class Workload {
     private static final long PATIENCE_NANOS = 500_000_000;
 
-    /** A request to a node; a node that crashed takes its requests with it. */
+    /** A pending request to a node. If the node crashes, the request never completes. */
     private record Asked(RaftNode node, Answer<?> answer, long deadlineNanos) {}
 
     private final SimCluster cluster;
@@ -30,7 +30,7 @@ final class Workload {
     private long lastNumber;
     private int readsDone;
 
-    /** The highest index that a finished write or read has shown. */
+    /** The highest log index that any completed write or read has returned. */
     private long seenIndex;
 
     Workload(SimCluster cluster) {
@@ -46,7 +46,7 @@ final class Workload {
         return readsDone;
     }
 
-    /** Writes and reads on a running node, half the time the leader. */
+    /** Sends writes and reads to a random running node, which is the leader half of the time. */
     void act() {
         List<Long> running = cluster.ids().stream().filter(cluster::isRunning).toList();
         if (running.isEmpty()) {
@@ -69,7 +69,7 @@ final class Workload {
         long deadline = cluster.clock().nanoTime() + 10_000_000 + random.nextInt((int) PATIENCE_NANOS);
         Answer<@Nullable Object> answer = new Answer<>() {
             @Override
-            @SuppressWarnings("NullAway") // It does not see that the type argument is nullable.
+            @SuppressWarnings("NullAway") // NullAway misses the nullable type argument.
             public void done(@Nullable Object index) {
                 super.done(index);
                 acknowledged.add(number);
@@ -87,7 +87,7 @@ final class Workload {
             }
         };
         asked.add(new Asked(node, answer, deadline));
-        // Most are small, and some cross the sectors of a disk.
+        // Most commands are small, but some span several disk sectors.
         int size = random.nextInt(random.nextInt(3) == 0 ? FaultRun.MAX_PROPOSAL_BYTES : 100);
         node.propose(Register.command(number, size), deadline, answer);
     }
@@ -114,14 +114,17 @@ final class Workload {
         }
     }
 
-    /** NB: an error, as a node goes on after the exceptions that replies throw. */
+    /**
+     * Throws an AssertionError unless {@code holds} is true. An Error is needed because a node ignores exceptions
+     * thrown by reply callbacks.
+     */
     private static void require(boolean holds, String format, long first, long second) {
         if (!holds) {
             throw new AssertionError(String.format(Locale.ROOT, format, first, second));
         }
     }
 
-    /** Has a leader hand leadership to somebody. */
+    /** Asks the leader to transfer leadership to a random node. */
     void transfer() {
         long leader = cluster.leader();
         List<Long> ids = cluster.ids();
@@ -142,7 +145,9 @@ final class Workload {
         }
     }
 
-    /** Every request to a node that still runs has ended, once, by its deadline and a little more. */
+    /**
+     * Checks that every request to a running node has completed exactly once, no later than shortly after its deadline.
+     */
     void checkEnded() {
         long now = cluster.clock().nanoTime();
         Map<RaftNode, Long> running = new HashMap<>();
@@ -160,7 +165,10 @@ final class Workload {
         });
     }
 
-    /** All nodes agree, nothing acknowledged is missing, and nothing refused or done twice is there. */
+    /**
+     * Checks that all nodes have the same state, that no acknowledged write is missing, and that no write was applied
+     * twice or after being refused.
+     */
     void checkStates() {
         List<Long> expected = numbers(cluster.ids().get(0));
         for (long id : cluster.ids()) {

@@ -1,6 +1,6 @@
 /**
- * A simulated world for nodes: time, network, disks, chance and the order in which agents take their turns. One thread
- * runs whole clusters, and the same seed gives the same run.
+ * A deterministic simulation for Raft nodes, covering time, network, disks, randomness and scheduling. A single thread
+ * runs whole clusters, and the same seed produces the same run.
  */
 @NullMarked
 package dev.coracle.sim;

@@ -2,13 +2,13 @@ package dev.coracle.sim.script;
 
 import java.util.List;
 
-/** A word of a directive: a key alone, {@code key=value} or {@code key=(value, value)}. */
+/** An argument of a script command: a bare key, {@code key=value} or {@code key=(value, value)}. */
 record Argument(String key, List<String> values) {
     Argument {
         values = List.copyOf(values);
     }
 
-    /** Tells whether it is a key alone, as the ids of nodes are. */
+    /** Checks whether this argument is a bare key without values, such as a node ID. */
     boolean isWord() {
         return values.isEmpty();
     }

@@ -1,6 +1,6 @@
 package dev.coracle.sim.script;
 
-/** A command failed, and its text is part of the command's answer. The script goes on. */
+/** Signals that a script command failed. The message becomes part of the command's output, and the script continues. */
 final class CommandException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -11,7 +11,7 @@ final class CommandException extends Exception {
         this.text = text;
     }
 
-    /** What the command answers. */
+    /** Returns the text to include in the command's output. */
     String text() {
         return text;
     }

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The language that drives the changer of configurations: {@code simple}, {@code enter-joint} and {@code leave-joint},
- * with the changes as input. It answers with the configuration and the progress of each member; that of a new one
- * tells after how many commands it came.
+ * The script language that tests configuration changes. Its commands are {@code simple}, {@code enter-joint} and
+ * {@code leave-joint}, with the changes as input. Each command prints the configuration and each member's progress. A
+ * new member's progress shows how many commands preceded its addition.
  */
 final class ConfChangeScript implements ScriptLanguage {
-    /** The commands by which a script of this language is told. */
+    /** The commands that identify a script as written in this language. */
     static final Set<String> COMMANDS = Set.of("simple", "enter-joint", "leave-joint");
 
     private static final int MAX_INFLIGHT_MESSAGES = 10;

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Runs files and folders of scripts and reports to a terminal: a line for each file, the first difference of each that
- * failed, and the number of both.
+ * Runs script files and directories, and prints a report: one line per file, the first difference in each failed
+ * script, and the numbers of passed and failed scripts.
  */
 public final class Conformance {
     /** The exit status if every script passed. */
@@ -32,12 +32,11 @@ public final class Conformance {
     }
 
     /**
-     * Runs scripts one after the other; a failed one does not keep the others from running.
+     * Runs scripts sequentially. A failed script does not stop the others.
      *
-     * @param paths files, and folders of which every file {@code *.txt} is run, those of sub-folders included, sorted
-     *     by name
-     * @param out gets the report as UTF-8, whatever its own charset is
-     * @return the exit status of a command that does this: one of the constants here, the greatest that applies
+     * @param paths script files, and directories whose {@code *.txt} files are run recursively in name order
+     * @param out receives the report in UTF-8, regardless of its own charset
+     * @return the exit status, which is the highest applicable constant of this class
      */
     public static int run(List<Path> paths, PrintStream out) {
         PrintStream utf8 = new PrintStream(out, false, UTF_8);
@@ -81,7 +80,7 @@ public final class Conformance {
         files.forEach(this::runFile);
     }
 
-    /** Hidden files are none, as the traces of editors are. */
+    /** Checks whether a path is a script file. Hidden files, such as editors' temporary files, are excluded. */
     private static boolean isScript(Path path) {
         String name = String.valueOf(path.getFileName());
         return name.endsWith(".txt") && !name.startsWith(".") && Files.isRegularFile(path);
@@ -95,7 +94,7 @@ public final class Conformance {
         }
     }
 
-    /** The exception's own text is often just the path; its class says what happened. */
+    /** Reports an unreadable path. Includes the exception's class, because its message is often just the path. */
     private void printUnreadable(Path path, Exception e) {
         unreadable = true;
         print("cannot read " + path + ": " + e);
@@ -129,7 +128,8 @@ public final class Conformance {
         print(label + "expected: " + expected);
         print(label + "actual:   " + actual);
         if (!differs.expectedEnds() && !differs.actualEnds()) {
-            // Under the first character that differs. Tabs stay, so that they are as wide as in the lines above.
+            // Print a caret under the first differing character. Keep tabs, so that the caret lines up with the lines
+            // above.
             String same = expected.substring(0, commonPrefix(expected, actual)).replaceAll("[^\t]", " ");
             print(" ".repeat((label + "expected: ").length()) + same + "^");
         }

@@ -27,7 +27,7 @@ final class DataDriven {
     private final String[] lines;
     private final List<Directive> directives = new ArrayList<>();
     private final Deque<String> subtests = new ArrayDeque<>();
-    /** The position in {@link #lines} of the next line, and so the number of the line that was read last. */
+    /** The index in {@link #lines} of the next line, which equals the 1-based number of the line read last. */
     private int next;
 
     private DataDriven(String file, String text) {
@@ -41,9 +41,9 @@ final class DataDriven {
     }
 
     /**
-     * Reads a whole script.
+     * Parses a whole script.
      *
-     * @param file names it in errors
+     * @param file the file name to use in error messages
      */
     static List<Directive> parse(String file, String text) throws GrammarException {
         return new DataDriven(file, text).parse();
@@ -169,7 +169,7 @@ final class DataDriven {
         return new GrammarException(file, next, reason);
     }
 
-    /** Reads the words after the command. */
+    /** A parser for the arguments that follow a command name. */
     private final class Words {
         private final String line;
         private int at;

@@ -3,15 +3,15 @@ package dev.coracle.sim.script;
 import java.util.List;
 
 /**
- * A command of a script with what it is given and what it shall answer.
+ * One command of a script, with its arguments, input and expected output.
  *
- * @param text the command's line as it is written, without white space at either end
- * @param command the first word
- * @param arguments the other words of its line
- * @param input the lines below, up to the separator, without white space at either end
- * @param expected the answer, each line ending in a line feed; empty if none is expected
- * @param line the number of the command's line in the file, from 1
- * @param expectedLine the number of the first line of {@code expected}
+ * @param text the command's line as written, without leading or trailing whitespace
+ * @param command the first word of the line
+ * @param arguments the other words of the line
+ * @param input the following lines up to the separator, without leading or trailing whitespace
+ * @param expected the expected output, with a line feed after each line; empty if no output is expected
+ * @param line the 1-based line number of the command
+ * @param expectedLine the line number at which {@code expected} begins
  */
 record Directive(
         String text,
@@ -34,7 +34,7 @@ record Directive(
         return arguments.get(position);
     }
 
-    /** The one value of the argument {@code key}. */
+    /** Returns the single value of the argument {@code key}. */
     String value(String key) {
         for (Argument argument : arguments) {
             if (argument.key().equals(key) && argument.values().size() == 1) {

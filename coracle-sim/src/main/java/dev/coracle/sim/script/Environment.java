@@ -24,9 +24,15 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster that does nothing by itself: its nodes, the messages under way, and what can be done with them. */
+/**
+ * The cluster that a script controls: its nodes and the messages in flight. Nothing happens unless a script command
+ * triggers it.
+ */
 final class Environment {
-    /** More is no script but a cluster that does not come to rest. */
+    /**
+     * The maximum number of rounds in one {@code stabilize} command. A cluster that needs more is assumed never to
+     * become idle.
+     */
     private static final int MAX_ROUNDS = 10_000;
 
     private static final int MAX_MESSAGES = 100_000;
@@ -38,17 +44,20 @@ final class Environment {
     private final Set<Long> down = new TreeSet<>();
     private List<Message> inFlight = new ArrayList<>();
 
-    /** Whether the script has done only what can happen to a cluster. Otherwise the nodes' invariants need not hold. */
+    /**
+     * Whether the script has done only things that can happen in a real cluster. If not, the nodes' invariants are not
+     * checked.
+     */
     private boolean plausible = true;
 
-    /** What the logs of the nodes begin behind that do not begin with nothing. */
+    /** The initial snapshot of the nodes that did not start with an empty log. */
     private Snapshot beginning = Snapshot.EMPTY;
 
     Environment(ScriptLog log) {
         this.log = log;
     }
 
-    /** Who is to get messages, or to lose them. */
+    /** A node whose incoming messages are to be delivered, or dropped if {@code drop} is true. */
     record Target(long id, boolean drop) {}
 
     /** The node with {@code id}; ids count from 1 in the order of creation. */
@@ -66,7 +75,10 @@ final class Environment {
         return nodes.stream().filter(node -> !down.contains(node.id)).toList();
     }
 
-    /** Adds nodes that are configured alike; their log begins behind {@code start}, unless that has neither content. */
+    /**
+     * Adds {@code count} nodes with the same configuration. Their logs begin after the snapshot {@code start}, unless
+     * that snapshot is empty.
+     */
     void addNodes(int count, RaftConfig.Builder config, ScriptNode.Setup setup, Snapshot start)
             throws CommandException {
         if (count > MAX_NODES - nodes.size()) {
@@ -80,7 +92,7 @@ final class Environment {
                 new SnapshotMetadata(start.index(), 1, start.metadata().confState());
         Snapshot first = bootstrap ? new Snapshot(metadata, start.data()) : Snapshot.EMPTY;
         if (bootstrap) {
-            // Logs that begin behind different snapshots are not of one cluster.
+            // Nodes that start from different snapshots cannot belong to one real cluster.
             plausible &= beginning.isEmpty() || beginning.equals(first);
             beginning = first;
         }
@@ -89,7 +101,7 @@ final class Environment {
         }
     }
 
-    /** Crashes nodes and starts them again. What they have sent to others stays under way. */
+    /** Crashes and restarts a node. Messages that it has sent to other nodes stay in flight. */
     void restart(ScriptNode node) throws CommandException {
         inFlight.removeIf(message -> message.to() == node.id && isReliable(message));
         try {
@@ -100,10 +112,11 @@ final class Environment {
         }
     }
 
-    /** Checks what must hold of every node between two commands. */
+    /** Checks the invariants of every node. Called between commands. */
     void checkInvariants() {
         for (ScriptNode node : allNodes()) {
-            // As in etcd's runner, a node that begins behind a snapshot has not heard of the snapshot's term at first.
+            // Skip nodes in term 0. As in etcd's test runner, a node that starts from a snapshot does not initially
+            // know the snapshot's term.
             if (plausible && node.raft.term() > 0) {
                 node.raft.checkInvariants();
             }
@@ -158,8 +171,8 @@ final class Environment {
         try {
             node.store(hardState, entries, snapshot);
         } catch (CommandException refused) {
-            // A real node stops here. This one goes on, as in etcd's runner, without what its core believes to be
-            // stored.
+            // A real node would stop here. As in etcd's test runner, this node continues, although it lacks data that
+            // its Raft core believes is stored.
             plausible = false;
             throw refused;
         }
@@ -178,7 +191,7 @@ final class Environment {
         }
     }
 
-    /** Puts a message on its way. */
+    /** Adds a message to the messages in flight. */
     private void send(Message message) {
         if (inFlight.size() == MAX_MESSAGES) {
             throw new MisuseException("more than %d messages are under way", MAX_MESSAGES);
@@ -187,10 +200,10 @@ final class Environment {
     }
 
     /**
-     * Which messages are meant.
+     * A filter for messages in flight.
      *
-     * @param type the only type that is, or {@code null} for all
-     * @param senders their senders, or none for all
+     * @param type the message type to match, or {@code null} to match all types
+     * @param senders the senders to match, or empty to match all senders
      */
     record Choice(@Nullable MessageType type, List<Long> senders) {
         static final Choice ALL = new Choice(null, List.of());
@@ -201,10 +214,10 @@ final class Environment {
     }
 
     /**
-     * Delivers or drops what is under way, target by target.
+     * Delivers or drops the matching messages in flight, one target at a time.
      *
-     * @param duplicate whether what is delivered stays under way as well, and so arrives again
-     * @return whether there was any message
+     * @param duplicate whether delivered messages also stay in flight, so that they arrive again later
+     * @return whether any message matched
      */
     boolean deliver(Choice choice, List<Target> targets, boolean duplicate) {
         boolean any = false;
@@ -250,7 +263,7 @@ final class Environment {
         return id == RawNode.APPEND_THREAD || id == RawNode.APPLY_THREAD;
     }
 
-    /** Lets nodes work until none has anything to do. */
+    /** Processes the given nodes' pending work and messages until all of them are idle. */
     void stabilize(List<ScriptNode> chosen) throws CommandException {
         for (int round = 0; stabilizeOnce(chosen); round++) {
             if (round == MAX_ROUNDS) {
@@ -259,7 +272,7 @@ final class Environment {
         }
     }
 
-    /** One round of each kind of work; tells whether there was any. */
+    /** Runs one round of each kind of pending work, and returns whether there was any. */
     private boolean stabilizeOnce(List<ScriptNode> chosen) throws CommandException {
         boolean any = false;
         for (ScriptNode node : chosen) {
@@ -305,7 +318,7 @@ final class Environment {
         requireAccepted(node.raft.propose(data));
     }
 
-    /** Fails, in the words of etcd, if a proposal was dropped. */
+    /** Fails with etcd's error message if a proposal was dropped. */
     static void requireAccepted(Proposal proposal) throws CommandException {
         if (!proposal.outcome().isAccepted()) {
             throw new CommandException(StepOutcome.PROPOSAL_DROPPED.etcdText());
@@ -319,7 +332,7 @@ final class Environment {
         printLog(node);
     }
 
-    /** Prints what the log in memory holds. */
+    /** Prints the entries of a node's in-memory log. */
     void printLog(ScriptNode node) throws CommandException {
         long first = node.storage.firstIndex();
         long last = node.storage.lastIndex();
@@ -348,7 +361,7 @@ final class Environment {
         }
     }
 
-    /** Prints what a leader knows of each member. */
+    /** Prints the replication progress that a leader tracks for each member. */
     void printProgress(ScriptNode node) {
         for (Status.PeerProgress progress : node.raft.status().progress()) {
             log.printLine(Long.toUnsignedString(progress.id()) + ": " + progress.text());

@@ -1,6 +1,6 @@
 package dev.coracle.sim.script;
 
-/** A file is no script. The message begins with file and line. */
+/** Signals a syntax error in a script. The message begins with the file name and line number. */
 final class GrammarException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -13,12 +13,12 @@ final class GrammarException extends Exception {
         this.reason = reason;
     }
 
-    /** The line where it was noticed, from 1. */
+    /** Returns the 1-based number of the line where the error was found. */
     int line() {
         return line;
     }
 
-    /** What is wrong, without file and line. */
+    /** Returns the description of the error, without the file name and line number. */
     String reason() {
         return reason;
     }

@@ -25,9 +25,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The language that drives a cluster: each command makes nodes tick, propose, process what is ready, or moves messages
- * between them, and answers with everything that was logged and handed out meanwhile. Nodes are named by their ids,
- * which count from 1.
+ * The script language that controls a cluster. Commands make nodes tick, propose or process a Ready, or deliver
+ * messages between nodes. Each command's output is everything that the nodes logged and emitted meanwhile. Nodes are
+ * identified by IDs that start at 1.
  */
 final class InteractionScript implements ScriptLanguage {
     private final ScriptLog log = new ScriptLog();
@@ -43,7 +43,7 @@ final class InteractionScript implements ScriptLanguage {
         } catch (CommandException e) {
             error = e.text();
             if (log.isSilent()) {
-                // Also where a part of the command printed at a level of its own.
+                // Discard all output, even if part of the command printed at its own log level.
                 log.take();
             }
         }
@@ -159,7 +159,7 @@ final class InteractionScript implements ScriptLanguage {
         }
     }
 
-    /** A size in bytes; what has more than 63 bits is no limit. */
+    /** Parses a size in bytes. A value that does not fit in 63 bits means no limit. */
     private static long size(String text) {
         long value = Scan.unsigned(text);
         return value < 0 ? RaftConfig.NO_LIMIT : value;
@@ -209,7 +209,8 @@ final class InteractionScript implements ScriptLanguage {
 
     private static void addTarget(List<Environment.Target> targets, String text, boolean drop) {
         long id = Scan.unsigned(text);
-        // As in etcd, who is named behind drop= gets what is left, which is nothing.
+        // As in etcd, a node cannot be listed both for delivery and after drop=, because no messages would be left to
+        // drop.
         if (drop && targets.stream().anyMatch(target -> target.id() == id)) {
             throw new MisuseException("can't both deliver and drop msgs to %s", text);
         }
@@ -285,7 +286,7 @@ final class InteractionScript implements ScriptLanguage {
         }
     }
 
-    /** etcd's requests do not answer; what only we have says why it was refused. */
+    /** Prints why a request was refused. This extends etcd's script language, whose requests have no result. */
     private void printRefusal(RequestOutcome outcome) {
         if (!outcome.isAccepted()) {
             log.printLine(outcome.name());
@@ -398,7 +399,10 @@ final class InteractionScript implements ScriptLanguage {
         void run(ScriptNode node) throws CommandException;
     }
 
-    /** Does something on each node that is named. For several, each gets a headline and what it prints is indented. */
+    /**
+     * Runs an action on each node that the command names. If there are several, each node's output is indented under a
+     * heading.
+     */
     private void each(Directive directive, String doing, NodeAction action) throws CommandException {
         List<ScriptNode> nodes = nodes(directive);
         if (nodes.size() == 1) {

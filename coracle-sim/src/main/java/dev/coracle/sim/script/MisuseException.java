@@ -2,7 +2,7 @@ package dev.coracle.sim.script;
 
 import java.util.Locale;
 
-/** A command that cannot be carried out as it is written. It ends the script. */
+/** Signals that a script command is invalid as written. This aborts the script. */
 final class MisuseException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -13,18 +13,18 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The language that asks the arithmetic of quorums: {@code committed} and {@code vote}, of a majority ({@code cfg=})
- * or of a joint configuration ({@code cfgj=} as well, where {@code zero} is an empty half). The values in {@code idx=}
- * and {@code votes=} belong to the voters in the order in which they are named, each voter once; {@code _} is none.
+ * The script language that tests quorum calculations. The commands {@code committed} and {@code vote} take a majority
+ * configuration ({@code cfg=}) or a joint one (also {@code cfgj=}, where {@code zero} is an empty half). The values of
+ * {@code idx=} and {@code votes=} are assigned to the distinct voters in the order listed, and {@code _} means no
+ * value.
  *
- * <p>Each question is put in several ways that must have the same answer; one that differs is printed too, and so
- * fails the script.
+ * <p>Each result is computed in several equivalent ways. A result that differs is printed too, which fails the script.
  */
 final class QuorumScript implements ScriptLanguage {
-    /** The commands by which a script of this language is told. */
+    /** The commands that identify a script as written in this language. */
     static final Set<String> COMMANDS = Set.of("committed", "vote");
 
-    /** What a script says of the voters; 0 is nothing. */
+    /** The encoding of a "yes" vote in a script's parsed values. {@code NO} is 1, and 0 means no vote. */
     private static final long YES = 2;
 
     private static final long NO = 1;
@@ -34,7 +34,7 @@ final class QuorumScript implements ScriptLanguage {
         return new Question(directive).answer();
     }
 
-    /** One command: it knows nothing of the others. */
+    /** The evaluation of one command, which is independent of all other commands. */
     private static final class Question {
         private final String command;
         private final List<Long> ids = new ArrayList<>();
@@ -102,7 +102,7 @@ final class QuorumScript implements ScriptLanguage {
             };
         }
 
-        /** What is known of each voter. */
+        /** Assigns the values to the voters in the order in which the voters were listed. */
         private SortedMap<Long, Long> byVoter(List<Long> values) {
             List<Long> order = new ArrayList<>(ids);
             order.addAll(jointIds);
@@ -147,7 +147,10 @@ final class QuorumScript implements ScriptLanguage {
             return answer.append(Majority.indexText(index)).toString();
         }
 
-        /** A voter that is behind the committed index may be further behind without moving it. */
+        /**
+         * Checks that lowering the index of a voter that is already below the committed index does not change the
+         * committed index.
+         */
         private static void compareOverlaid(StringBuilder answer, IdSet voters, Acked acked, long index) {
             for (long id : voters.toList()) {
                 long own = acked.ackedIndex(id);
@@ -166,7 +169,7 @@ final class QuorumScript implements ScriptLanguage {
             }
         }
 
-        /** The committed index by sorting: the one with a majority at or above it. */
+        /** Computes the committed index by sorting: the highest index that a majority has reached. */
         private static long countedIndex(IdSet voters, Acked acked) {
             List<Long> sorted =
                     voters.toList().stream().map(acked::ackedIndex).sorted().toList();
@@ -185,7 +188,7 @@ final class QuorumScript implements ScriptLanguage {
         }
     }
 
-    /** Acknowledged indexes as a script says them. */
+    /** The acknowledged indexes that a script specifies, by voter ID. */
     private record Acked(SortedMap<Long, Long> indexes) implements AckedIndexes {
         @Override
         public long ackedIndex(long id) {

@@ -6,11 +6,11 @@ import dev.coracle.raft.Describe;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads the words of scripts as Go does, whose error texts are part of some answers. */
+/** Parses script arguments exactly as Go does, because Go's error messages appear in some expected outputs. */
 final class Scan {
     private Scan() {}
 
-    /** An id, or another unsigned number of 64 bits. */
+    /** Parses an unsigned 64-bit number, such as an ID. Invalid input aborts the script. */
     static long unsigned(String text) {
         try {
             return parseUnsigned(text);
@@ -19,7 +19,7 @@ final class Scan {
         }
     }
 
-    /** A number of 31 bits. */
+    /** Parses a non-negative {@code int}. Invalid input aborts the script. */
     static int integer(String text) {
         long value = unsigned(text);
         if (value < 0 || value > Integer.MAX_VALUE) {
@@ -28,12 +28,12 @@ final class Scan {
         return (int) value;
     }
 
-    /** An index, which has 63 bits. */
+    /** Parses a log index, which must fit in 63 bits. Invalid input aborts the script. */
     static long index(String text) {
         return requireIndex(unsigned(text));
     }
 
-    /** An index, which has 63 bits. */
+    /** Parses a log index, which must fit in 63 bits. Malformed input fails only the command. */
     static long parseIndex(String text) throws CommandException {
         return requireIndex(parseUnsigned(text));
     }
@@ -45,7 +45,7 @@ final class Scan {
         return value;
     }
 
-    /** A truth value. */
+    /** Parses a boolean. Invalid input aborts the script. */
     static boolean truth(String text) {
         try {
             return parseTruth(text);
@@ -54,7 +54,7 @@ final class Scan {
         }
     }
 
-    /** An unsigned number of 64 bits. */
+    /** Parses an unsigned 64-bit number. Invalid input fails only the command. */
     static long parseUnsigned(String text) throws CommandException {
         if (text.isEmpty() || !text.chars().allMatch(c -> c >= '0' && c <= '9')) {
             throw new CommandException("strconv.ParseUint: parsing " + Describe.quote(text) + ": invalid syntax");
@@ -66,7 +66,7 @@ final class Scan {
         }
     }
 
-    /** A truth value. */
+    /** Parses a boolean. Invalid input fails only the command. */
     static boolean parseTruth(String text) throws CommandException {
         return switch (text) {
             case "1", "t", "T", "true", "TRUE", "True" -> true;
@@ -76,7 +76,10 @@ final class Scan {
         };
     }
 
-    /** Changes of members, a letter and a number each, separated by single spaces: {@code v1 l2 r3 u4}. */
+    /**
+     * Parses a list of membership changes, such as {@code v1 l2 r3 u4}. Each is a letter and a node ID, and single
+     * spaces separate them.
+     */
     static List<ConfChangeSingle> parseChanges(String text) throws CommandException {
         List<ConfChangeSingle> changes = new ArrayList<>();
         if (text.isEmpty()) {

@@ -1,11 +1,11 @@
 package dev.coracle.sim.script;
 
-/** Carries out the commands of one script, in order. What one command does, the next ones see. */
+/** An interpreter that executes the commands of one script in order, and keeps state between them. */
 interface ScriptLanguage {
     /**
-     * Carries out a command and returns its answer, with or without a line feed at its end.
+     * Executes a command and returns its output, which may or may not end with a line feed.
      *
-     * @throws MisuseException if it cannot be carried out as it is written
+     * @throws MisuseException if the command is invalid as written
      */
     String run(Directive directive);
 }

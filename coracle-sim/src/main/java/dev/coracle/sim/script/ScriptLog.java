@@ -5,16 +5,16 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects a command's answer: what the command itself prints and, between that, the log lines of the nodes. The level
- * says which log lines are wanted; at {@code NONE} nothing is, not even what commands print.
+ * Collects a command's output, which interleaves what the command prints with the nodes' log lines. The level filters
+ * the log lines. At {@code NONE}, even the command's own output is suppressed.
  */
 final class ScriptLog implements RaftLogger {
     private StringBuilder text = new StringBuilder();
 
-    /** The lowest level that is wanted, or null for {@code NONE}. */
+    /** The lowest log level to include, or null for {@code NONE}. */
     private @Nullable Level level = Level.DEBUG;
 
-    /** A part of a command. */
+    /** A piece of a command's code that prints output. */
     @FunctionalInterface
     interface Part {
         void run() throws CommandException;
@@ -32,14 +32,14 @@ final class ScriptLog implements RaftLogger {
         }
     }
 
-    /** Adds to the answer. */
+    /** Appends text to the command's output. */
     void print(String part) {
         if (level != null) {
             text.append(part);
         }
     }
 
-    /** Adds a line to the answer. */
+    /** Appends a line to the command's output. */
     void printLine(String line) {
         print(line + "\n");
     }
@@ -62,7 +62,7 @@ final class ScriptLog implements RaftLogger {
         return level == null;
     }
 
-    /** Sets the level by its name, in whatever case. */
+    /** Sets the log level by its case-insensitive name. */
     void setLevel(String name) throws CommandException {
         String upperCase = name.toUpperCase(Locale.ROOT);
         if (upperCase.equals("NONE")) {
@@ -78,7 +78,7 @@ final class ScriptLog implements RaftLogger {
         throw new CommandException("log levels must be either of [DEBUG INFO WARN ERROR FATAL NONE]");
     }
 
-    /** Restores the level after {@code part}, which may set it. */
+    /** Runs {@code part}, and then restores the log level that was set before. */
     void keepingLevel(Part part) throws CommandException {
         Level before = level;
         try {
@@ -88,7 +88,7 @@ final class ScriptLog implements RaftLogger {
         }
     }
 
-    /** Hands out what was collected and begins anew. */
+    /** Returns the collected output, and clears it. */
     String take() {
         String taken = text.toString();
         text = new StringBuilder();

@@ -28,10 +28,10 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member of a script's cluster: the core over a log in memory, with a state machine that appends what it is told.
- * In asynchronous mode its storage and apply threads do their work when the script says so.
+ * One node of a script's cluster: a Raft core with an in-memory log, and a state machine that concatenates its
+ * commands. In asynchronous mode, its storage and apply threads run only when the script says so.
  *
- * <p>The log and the state machine outlive a restart; all else is lost.
+ * <p>Only the log and the state machine survive a restart.
  */
 final class ScriptNode {
     static final int ELECTION_TICKS = 3;
@@ -39,10 +39,10 @@ final class ScriptNode {
 
     private static final ConfChangeCodec CODEC = new NewestEtcdCodec();
 
-    /** What the storage thread has to do. The environment limits what is under way. */
+    /** The pending work of the storage thread. It is bounded because the environment limits the messages in flight. */
     final Queue<Message.StorageAppend> appendWork = new ArrayDeque<>();
 
-    /** What the apply thread has to do. */
+    /** The pending work of the apply thread. */
     final Queue<Message.StorageApply> applyWork = new ArrayDeque<>();
 
     final long id;
@@ -53,10 +53,10 @@ final class ScriptNode {
     private final Setup setup;
     private final ScriptLog log;
 
-    /** What storage was asked to fetch and has not answered. */
+    /** The asynchronous entry fetches that the storage has not completed yet. */
     private List<EntryFetch> fetches = new ArrayList<>();
 
-    /** While its answers are given: the entries are there. */
+    /** True while pending fetches are being completed, so that the storage returns entries immediately. */
     private boolean answersFetches;
 
     /** Whether the entries to be applied have been fetched; the next Ready reads them. */
@@ -66,24 +66,24 @@ final class ScriptNode {
     private Snapshot newest;
 
     /**
-     * Where the state machine is and which configuration is in force, which a restart begins with. NB: a snapshot that
-     * was received moves this, and not {@link #newest}: etcd's runner goes on with the state from before it.
+     * The state machine's applied position and current configuration, from which a restart resumes. A received snapshot
+     * updates this field but not {@link #newest}, because etcd's test runner keeps the state from before the snapshot.
      */
     private SnapshotMetadata applied;
 
     /**
-     * How the node drives its core.
+     * The mode in which a node runs its Raft core.
      *
-     * @param async whether storage and application work by messages
-     * @param fetchesEntries whether storage lets a leader wait for the entries that it wants to send
+     * @param async whether storage writes and applying entries are requested asynchronously through messages
+     * @param fetchesEntries whether the storage makes a leader wait for the entries that it wants to send
      */
     record Setup(boolean async, boolean fetchesEntries) {}
 
     /**
-     * Starts a node whose log begins behind {@code start}.
+     * Starts a node whose log begins after the snapshot {@code start}.
      *
-     * @param config what the core is configured with, but for id, storage, codec, random source and mode
-     * @param start where it begins, empty for a node that knows nothing
+     * @param config the Raft configuration; the ID, storage, codec, random source and mode are set by this class
+     * @param start the initial snapshot, which is empty for a node without any state
      */
     ScriptNode(long id, RaftConfig.Builder config, Setup setup, Snapshot start, ScriptLog log) {
         this(id, config, setup, start, start.metadata(), log, storageFrom(start));
@@ -120,7 +120,7 @@ final class ScriptNode {
         return storage;
     }
 
-    /** The node that starts from what this one leaves behind when it crashes. */
+    /** Returns a new node that restarts from this node's durable state, as after a crash. */
     ScriptNode restarted() {
         return new ScriptNode(id, config.applied(applied.index()), setup, newest, applied, log, storage);
     }
@@ -129,7 +129,7 @@ final class ScriptNode {
         return setup.async();
     }
 
-    /** Answers what storage was asked to fetch: the entries are there now. */
+    /** Completes all pending entry fetches, and returns their outcomes. */
     List<RequestOutcome> answerFetches() {
         List<EntryFetch> answered = fetches;
         fetches = new ArrayList<>();
@@ -142,12 +142,12 @@ final class ScriptNode {
         }
     }
 
-    /** The state after the entry that was applied last. */
+    /** Returns a snapshot of the state after the last applied entry. */
     Snapshot newestSnapshot() {
         return newest;
     }
 
-    /** Writes to the log what is not empty. */
+    /** Stores the hard state, the entries and the snapshot, skipping any that are empty. */
     void store(HardState hardState, List<Entry> entries, Snapshot snapshot) throws CommandException {
         if (!hardState.isEmpty()) {
             storage.setHardState(hardState);
@@ -185,7 +185,10 @@ final class ScriptNode {
         }
     }
 
-    /** What does not fit changes nothing, on this node as on every other. */
+    /**
+     * Applies a configuration change, and returns the new configuration. An invalid change is ignored, as on every
+     * other node, and returns null.
+     */
     private @Nullable ConfState applyConfChange(Entry entry, ConfChangeV2 change) {
         try {
             return raft.applyConfChange(change);
@@ -195,7 +198,9 @@ final class ScriptNode {
         }
     }
 
-    /** Notes an applied entry, with the configuration if it changed that. */
+    /**
+     * Records an applied entry in the state machine. {@code changed} is the new configuration if the entry changed it.
+     */
     private void record(Entry entry, @Nullable ConfState changed, byte @Nullable [] update) {
         byte[] before = newest.data().array();
         byte[] after = before;
@@ -212,11 +217,14 @@ final class ScriptNode {
         return new SnapshotMetadata(entry.index(), entry.term(), changed == null ? before.confState() : changed);
     }
 
-    /** etcd's codec, but without the id of a change that has none, as in etcd's newest version: limits count its bytes. */
+    /**
+     * A variant of etcd's codec that omits a configuration change's ID if it is 0, as the newest etcd version does.
+     * This matters because size limits count the encoded bytes.
+     */
     private static final class NewestEtcdCodec implements ConfChangeCodec {
         private static final ConfChangeCodec ETCD = EtcdConfChangeCodec.INSTANCE;
 
-        /** The bytes of the field {@code id: 0}, which come first. */
+        /** The size of the encoded field {@code id: 0}, which comes first. */
         private static final int ABSENT_ID_SIZE = 2;
 
         @Override
@@ -241,7 +249,9 @@ final class ScriptNode {
         }
     }
 
-    /** The log in memory, but with the state machine's newest state for a snapshot, whatever has been compacted. */
+    /**
+     * A view of the in-memory log whose snapshot is always the state machine's newest state, regardless of compaction.
+     */
     private final class NewestSnapshotStorage implements Storage {
         @Override
         public InitialState initialState() {

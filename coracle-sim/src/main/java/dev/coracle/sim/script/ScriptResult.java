@@ -2,25 +2,25 @@ package dev.coracle.sim.script;
 
 import java.nio.file.Path;
 
-/** How a script ended. Only {@link Passed} is success. */
+/** The outcome of running a script. Only {@link Passed} means success. */
 public sealed interface ScriptResult {
-    /** The file. */
+    /** Returns the script's file. */
     Path file();
 
-    /** Every answer was the expected one, to the byte. */
+    /** A script in which every command's output matched the expected output byte for byte. */
     record Passed(Path file) implements ScriptResult {}
 
     /**
-     * An answer differs; the commands after it were not run.
+     * A script in which a command's output differed from the expected output. Later commands were not run.
      *
-     * @param line the line of the file, from 1, where the expected answer differs first from the actual one; where one
-     *     of the two ends early, the line behind its end
-     * @param command the command, as its line reads
-     * @param commandLine the line of the command
-     * @param expected the expected line, or empty if the answer should have ended
-     * @param actual the actual line, or empty if the answer ended
-     * @param expectedEnds whether the expected answer ends before this line
-     * @param actualEnds whether the actual answer ends before this line
+     * @param line the 1-based line of the file at which the outputs first differ; if one output ends early, the line
+     *     after its end
+     * @param command the text of the command's line
+     * @param commandLine the line number of the command
+     * @param expected the expected line, or empty if the output should have ended
+     * @param actual the actual line, or empty if the output ended
+     * @param expectedEnds whether the expected output ends before this line
+     * @param actualEnds whether the actual output ends before this line
      */
     record Differs(
             Path file,
@@ -32,18 +32,18 @@ public sealed interface ScriptResult {
             boolean expectedEnds,
             boolean actualEnds)
             implements ScriptResult {
-        /** Tells whether both lines are there and differ in nothing but the white space at their ends. */
+        /** Checks whether both lines exist and differ only in trailing whitespace. */
         public boolean isTrailingSpaceOnly() {
             return !expectedEnds && !actualEnds && expected.stripTrailing().equals(actual.stripTrailing());
         }
     }
 
     /**
-     * The script did not get as far as an answer: it is malformed, a command makes no sense, or the code under test
+     * A script that could not be run to its end, because it is malformed, a command is invalid, or the code under test
      * threw.
      *
-     * @param line the line of the file, from 1
-     * @param reason what happened
+     * @param line the 1-based line number of the problem
+     * @param reason a description of the problem
      */
     record Broken(Path file, int line, String reason) implements ScriptResult {}
 }

@@ -10,9 +10,9 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Runs a script: a text file of commands, each with the answer that it shall have. The language is told by the first
- * command that belongs to one of the two small languages; without such a command it is the one that drives a cluster.
- * No state outlives a run, and the same file has the same result every time.
+ * Runs a script, which is a text file of commands with their expected outputs. The first quorum or configuration-change
+ * command selects the script's language; without one, the script uses the cluster language. Runs are independent and
+ * deterministic.
  */
 public final class ScriptRunner {
     private static final long MAX_FILE_SIZE = 16 << 20;
@@ -87,7 +87,8 @@ public final class ScriptRunner {
     }
 
     private static ScriptResult difference(Path file, Directive directive, String actual) {
-        // Both end in a line feed or are empty, so that the last part says nothing and marks the end.
+        // Each output is empty or ends in a line feed, so the last element after splitting is always empty and marks
+        // the end.
         String[] expectedLines = directive.expected().split("\n", -1);
         String[] actualLines = actual.split("\n", -1);
         int expectedEnd = expectedLines.length - 1;

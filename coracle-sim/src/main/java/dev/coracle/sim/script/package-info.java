@@ -1,11 +1,11 @@
 /**
- * Runs scripts of commands and compares the answers with the text that the scripts expect, byte for byte. There are
- * three languages: one drives a cluster of {@link dev.coracle.raft.RawNode}s step by step, one the arithmetic of
- * quorums, one the changer of configurations. They are those of etcd's raft library, so that its scripts run here and
- * ours there.
+ * Runs scripts of commands, and compares their output byte for byte with the expected text. There are three script
+ * languages: one controls a cluster of {@link dev.coracle.raft.RawNode}s step by step, one tests quorum calculations,
+ * and one tests configuration changes. They are the languages of etcd's raft library, so each library can run the
+ * other's scripts.
  *
- * <p>{@link dev.coracle.sim.script.Conformance} runs whole folders, {@link dev.coracle.sim.script.ScriptRunner} one
- * file.
+ * <p>{@link dev.coracle.sim.script.Conformance} runs whole directories, and {@link dev.coracle.sim.script.ScriptRunner}
+ * runs one file.
  */
 @NullMarked
 package dev.coracle.sim.script;
