@@ -28,7 +28,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The member whose store is served. Its futures complete on the member's own threads, so their callbacks must be short. */
+/**
+ * Gives the etcd services access to the local store member. Its futures complete on the member's own threads, so their
+ * callbacks must be short.
+ */
 public final class Backend {
     private final Raft<?, ?, ?> raft;
     private final StoreMember member;
@@ -39,11 +42,11 @@ public final class Backend {
     private volatile boolean closing;
 
     /**
-     * Serves a store.
+     * Creates a backend for a store.
      *
-     * @param readers runs the reads that are too long for an event loop; the limit on calls bounds its queue
+     * @param readers runs the reads that take too long for an event loop; the limit on calls bounds its queue
      * @throws IllegalArgumentException if the store has no member in this process
-     * @throws IllegalStateException if it is on a host whose replica does not run
+     * @throws IllegalStateException if the store is on a host whose replica is not running
      */
     public Backend(Store store, Executor readers) {
         if (!(store instanceof DefaultStore own) || own.cluster() instanceof RemoteCluster) {
@@ -72,7 +75,7 @@ public final class Backend {
         return raft;
     }
 
-    /** Completes when the member has stopped, or the store is closed. */
+    /** Returns a future that completes when the member has stopped, or the store is closed. */
     public CompletableFuture<?> ended() {
         return ended;
     }
@@ -93,34 +96,37 @@ public final class Backend {
         return new Header(raft.clusterId(), raft.id(), revision, raft.term());
     }
 
-    /** The header with this member's newest revision. */
+    /** Returns a response header with this member's latest revision. */
     public Header header() {
         return header(localState().revision());
     }
 
-    /** The response to a command that has only a header. */
+    /** Returns the header-only response for a completed command. */
     public Response done(Reply reply) {
         return header(((Reply.Done) reply).revision()).with(Body.EMPTY);
     }
 
-    /** What this member has applied, even while the store is starting. */
+    /** Returns the state that this member has applied so far, even while the store is starting. */
     public State localState() {
         return machine.state();
     }
 
-    /** This member's state, once the store has started. It has every event that a watch has been sent. */
+    /**
+     * Returns this member's state once the store has started. The state includes every event that has been sent to a
+     * watch.
+     */
     public CompletableFuture<State> startedState() {
         return machine.isReady() ? CompletableFuture.completedFuture(feed().state()) : latestState();
     }
 
-    /** A state with all writes that were confirmed before this call. */
+    /** Returns a state that includes all writes acknowledged before this call. */
     public CompletableFuture<State> latestState() {
         return machine.isReady()
                 ? raft.read(Consistency.LINEARIZABLE, unused -> machine.state(), requests.timeout())
                 : requests.ask(new Request.Status()).thenApply(unused -> machine.state());
     }
 
-    /** See {@link StoreMember#isBehind}. */
+    /** Checks whether this member's state lags behind the cluster; see {@link StoreMember#isBehind}. */
     public boolean isBehind() {
         return member.isBehind();
     }
@@ -129,27 +135,38 @@ public final class Backend {
         return member.remaining(lease);
     }
 
-    /** Whether the store refuses to grow, because of its limit or of a member's heap. */
+    /** Checks whether the store refuses writes that would grow it, because of its size limit or a member's heap. */
     public boolean refusesGrowth() {
         return member.capacity().map(StoreCapacity::growthRefused).orElse(false);
     }
 
-    /** Proposes a command outside of a session. If the leader hangs, it ends with the request timeout, as in etcd. */
+    /**
+     * Proposes a command without a client session. If the leader hangs, the command fails at the request timeout, as in
+     * etcd.
+     */
     public CompletableFuture<Reply> propose(Request.Command command) {
         return requests.propose(command, requests.timeout());
     }
 
-    /** Proposes a command in a session, which follows a change of leader and applies it once. Its result should be small. */
+    /**
+     * Proposes a command in a client session, so that it is retried across leader changes and applied once. The
+     * command's result should be small.
+     */
     public CompletableFuture<Reply> once(Request.Command command) {
         return requests.once(command, requests.timeout());
     }
 
-    /** Renews a lease. That follows a change of leader too, but needs no session and no place among the pending requests. */
+    /**
+     * Renews a lease, retrying across leader changes. A renewal needs no session, and does not count against the limit
+     * on pending requests.
+     */
     public CompletableFuture<Reply> renew(long id) {
         return requests.repeat(new Request.Renew(id), requests.timeout());
     }
 
-    /** Runs a step of a lock or an election by {@link #once}. If other requests have overloaded the member, it tries again. */
+    /**
+     * Runs a transaction for a lock or an election with {@link #once}, and retries it while the member is overloaded.
+     */
     public CompletableFuture<Result.Txn> runOnce(Op.Txn txn) {
         return repeat(() -> once(new Request.Write(txn)), Backend::isOverload, deadlineNanos())
                 .thenApply(reply -> ((Reply.Ran) reply).result());
@@ -161,7 +178,7 @@ public final class Backend {
                 && !Failures.isUnknown(raft);
     }
 
-    /** Repeats a request that does no harm twice, while it fails for a passing reason and the request timeout lasts. */
+    /** Retries an idempotent request after transient failures, until the request timeout. */
     public <T> CompletableFuture<T> repeating(Supplier<CompletableFuture<T>> request) {
         return repeat(request, failure -> true, deadlineNanos());
     }
@@ -183,7 +200,9 @@ public final class Backend {
         });
     }
 
-    /** Notes that the server ends all calls, so that their end is not taken for the clients' wish. */
+    /**
+     * Records that the server is shutting down, so that the calls it ends are not mistaken for client cancellations.
+     */
     public void beginClosing() {
         closing = true;
     }

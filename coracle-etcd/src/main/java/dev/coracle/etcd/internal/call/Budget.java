@@ -6,48 +6,56 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Limits the memory of the requests of one kind of call. A connection may use half of it; beyond that, the call that grows is
- * evicted. When the whole is used up, the largest calls are evicted, so that whoever hoards cannot keep others out. Thread-safe.
+ * Limits the request memory of one kind of call. A connection may use half of the budget; beyond that, its growing call
+ * is evicted. When the whole budget is used, the largest calls are evicted, so that one client cannot lock out the
+ * others. Thread-safe.
  */
 final class Budget {
     /** A call up to this size is not counted. The limits on calls and streams bound their sum. */
     private static final int SMALL_BYTES = 2 << 10;
 
-    /** Half of this has room for a window and the largest message. */
+    /** The minimum budget. Half of it holds one flow-control window and the largest message. */
     private static final long MIN_BYTES = 8 << 20;
 
     /**
-     * A connection that holds no more than this may use a reserve of an eighth more, and is not blamed while the memory of evicted
-     * calls is still taken.
+     * A connection that holds at most this many bytes may use a reserve of an eighth beyond the budget. Its calls are
+     * also not evicted merely because other evicted calls still hold memory.
      */
     private static final int MODEST_BYTES = 32 << 10;
 
     private final long maxBytes;
 
-    /** Guarded by this, like all counts. */
+    /** The claims that may be evicted. This field and all counters are guarded by this. */
     private final Set<Claim> evictable = new LinkedHashSet<>();
 
     private long usedBytes;
 
-    /** What evicted calls hold until their event loops get to them. It is not part of {@link #usedBytes}. */
+    /**
+     * The memory that evicted calls hold until their event loops release it. It is not included in {@link #usedBytes}.
+     */
     private long evictedBytes;
 
     Budget(long maxBytes) {
         this.maxBytes = Math.max(MIN_BYTES, maxBytes);
     }
 
-    /** What the calls of one connection use. */
+    /** The request memory used by the calls of one connection. */
     final class Share {
         private long bytes;
         private long evictedBytes;
 
-        /** @param onEvicted runs at most once, on any thread and under the budget's lock, so it only passes the news on */
+        /**
+         * Creates the claim for a new call.
+         *
+         * @param onEvicted runs at most once, on any thread and under the budget's lock, so it should only schedule
+         *     work
+         */
         Claim newClaim(Runnable onEvicted) {
             return new Claim(this, onEvicted);
         }
     }
 
-    /** What one call uses. Only one thread may resize it. */
+    /** The request memory used by one call. Only one thread may resize a claim. */
     final class Claim {
         private final Share share;
         private final Runnable onEvicted;
@@ -69,7 +77,10 @@ final class Budget {
             }
         }
 
-        /** Protects the call from eviction until it is resized. Returns false if it is too late for that. */
+        /**
+         * Protects the call from eviction until its claim is resized. Returns false if the call has already been
+         * evicted.
+         */
         boolean maybePin() {
             if (bytes != 0) {
                 synchronized (Budget.this) {
@@ -109,7 +120,8 @@ final class Budget {
             }
             while (usedBytes > maxBytes && !evictable.isEmpty()) {
                 Claim largest = Collections.max(evictable, Comparator.comparingLong(claim -> claim.bytes));
-                // Pinned calls, such as waiters with long values, may keep the whole for any time.
+                // Let small connections use the reserve, because pinned calls, such as lock waiters with long values,
+                // may hold the whole budget indefinitely.
                 if (largest.share.bytes <= MODEST_BYTES && usedBytes <= maxBytes + maxBytes / 8) {
                     break;
                 }

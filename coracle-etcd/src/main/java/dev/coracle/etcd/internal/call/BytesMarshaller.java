@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** Passes messages on as plain bytes. */
+/** A gRPC marshaller that passes messages through as byte arrays. */
 public final class BytesMarshaller implements MethodDescriptor.Marshaller<byte[]> {
     private static final BytesMarshaller INSTANCE = new BytesMarshaller();
 

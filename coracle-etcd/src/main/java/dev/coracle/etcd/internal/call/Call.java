@@ -18,16 +18,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call, as a service sees it. Only {@link #execute}, {@link #whenDone} and {@link #isOpen} may be used outside of its event
- * loop. Whatever one of its steps throws ends it, and so does a step that cannot be scheduled.
+ * One client call, as seen by a service. Only {@link #execute}, {@link #whenDone} and {@link #isOpen} may be used
+ * outside the call's event loop. The call fails if one of its tasks throws or cannot be scheduled.
  *
- * <p>gRPC queues what is sent, and flushes when the loop has run its other tasks, so many responses share one write.
+ * <p>gRPC queues responses, and flushes them when the event loop has run its other tasks, so many responses share one
+ * write.
  */
 public final class Call implements Executor {
-    /** A response up to this size needs no room. The limits on calls and streams bound their sum. */
+    /**
+     * A response up to this size needs no memory reservation. The limits on calls and streams bound the total of such
+     * responses.
+     */
     private static final int SMALL_BYTES = 4 << 10;
 
-    /** For how many ticks a client may take nothing of a response that is in the way: of other connections, or otherwise. */
+    /**
+     * The number of ticks for which a client may stop reading a response that holds needed memory. The short limit
+     * applies if other connections are waiting for that memory, and the long limit otherwise.
+     */
     private static final int SHORT_PATIENCE_TICKS = 3;
 
     private static final int LONG_PATIENCE_TICKS = 10;
@@ -41,10 +48,13 @@ public final class Call implements Executor {
 
     private volatile boolean open = true;
 
-    /** What the call must still end with. Setting it takes no memory, and each tick tries again until the call has ended. */
+    /**
+     * The failure with which the call must end, or null. Setting it allocates no memory, and each tick retries ending
+     * the call until that succeeds.
+     */
     private volatile @Nullable Throwable failure;
 
-    /** Whether a step may have been lost, so that the call's futures may never complete. */
+    /** Whether one of the call's tasks may have been lost, so that its futures may never complete. */
     private volatile boolean broken;
 
     private volatile boolean followsState;
@@ -54,19 +64,25 @@ public final class Call implements Executor {
     private boolean ended;
     private boolean repeatable;
 
-    /** Whether the call has ended between a response and the close. gRPC holds a unary response's buffer until the close. */
+    /**
+     * Whether the call ended after sending a response but before being closed. It must still be closed, because gRPC
+     * holds a unary response's buffer until then.
+     */
     private boolean needsLateClose;
 
-    /** Whether {@link #room} holds a response that was sent, rather than room that has been granted for one. */
+    /**
+     * Whether the reservation in {@link #room} is for a response that was already sent, rather than for one still to be
+     * sent.
+     */
     private boolean sending;
 
     private int stalledTicks;
 
     /**
-     * A call that has just begun.
+     * Creates a call.
      *
-     * @param onRoom runs on the event loop when a response that had to wait may be sent
-     * @param beforeStep lets tests make any step fail
+     * @param onRoom runs on the event loop when memory has become available for a waiting response
+     * @param beforeStep runs before each task, so that tests can inject failures
      */
     Call(ServerCall<byte[], Response> grpc, Intake intake, Runnable onRoom, Runnable beforeStep) {
         this.grpc = grpc;
@@ -87,7 +103,7 @@ public final class Call implements Executor {
             beforeStep.run();
             loop.execute(() -> guard(task));
         } catch (RejectedExecutionException e) {
-            // The server has closed, and has ended all calls before.
+            // The server has closed, and has already ended all calls.
             open = false;
         } catch (RuntimeException | Error e) {
             failLater(e);
@@ -111,7 +127,7 @@ public final class Call implements Executor {
         }
     }
 
-    /** Passes a future's value to an action on the event loop, or fails the call with it. */
+    /** Passes a future's result to an action on the event loop, or fails the call if the future fails. */
     public <T> void whenDone(CompletableFuture<T> future, Consumer<T> action) {
         var unused = future.whenComplete((value, thrown) -> {
             try {
@@ -122,7 +138,7 @@ public final class Call implements Executor {
                     execute(task);
                 }
             } catch (Error e) {
-                // The future would swallow it.
+                // Fail the call here, because the future would swallow the exception.
                 failLater(e);
             }
         });
@@ -133,28 +149,36 @@ public final class Call implements Executor {
         return open && failure == null;
     }
 
-    /** Whether the client has taken most of what was sent, and no response waits for room. */
+    /**
+     * Checks whether another response may be sent: the client has read most of the earlier data, and no response is
+     * waiting for memory.
+     */
     public boolean isReady() {
         return isOpen() && !room.isWaiting() && grpc.isReady();
     }
 
-    /** Lets one more request in, and stops counting the last one. It may be delivered before this method returns. */
+    /**
+     * Requests the next message from the client, and releases the memory counted for the previous one. The message may
+     * be delivered before this method returns.
+     */
     public void requestNext() {
         intake.onServed();
         grpc.request(1);
     }
 
-    /** Declares that a unary call changes nothing, so that it may run again if its response has to wait for room. */
+    /** Marks a unary call as read-only, so that it may be run again if its response has to wait for memory. */
     public void allowRepetition() {
         repeatable = true;
     }
 
-    /** Declares that the call's client waits for changes of this member's state, and must leave if they stop coming. */
+    /**
+     * Marks this call as waiting for changes to this member's state, so that it is closed if the member falls behind.
+     */
     public void followState() {
         followsState = true;
     }
 
-    /** Thread-safe. */
+    /** Closes this call if it waits for state changes, because the member has fallen behind. Thread-safe. */
     void endIfFollowing() {
         if (followsState) {
             execute(() -> close(Errors.BEHIND));
@@ -166,14 +190,15 @@ public final class Call implements Executor {
     }
 
     /**
-     * Sends a response if there is room for it. Otherwise the call waits for room, and the caller drops the response, and makes
-     * it anew when the call is ready again. So a call that waits takes no memory.
+     * Sends a response if memory is available for it, and returns whether it did. Otherwise the call waits for memory,
+     * and the caller must drop the response and rebuild it when the call is ready. A waiting call therefore holds no
+     * memory.
      */
     public boolean maybeSend(Response response) {
         return isOpen() && maybeWrite(response, true);
     }
 
-    /** Sends a response that is small, or cannot be made again. Returns false if the call has ended instead. */
+    /** Sends a response that is small or cannot be rebuilt. Returns false if the call has ended instead. */
     public boolean send(Response response) {
         if (isOpen() && !maybeWrite(response, false)) {
             close(Status.UNAVAILABLE.withDescription("response: its " + response.size()
@@ -196,12 +221,12 @@ public final class Call implements Executor {
             grpc.sendHeaders(new Metadata());
         }
         grpc.sendMessage(response);
-        // If gRPC holds little, it will not report when that is written.
+        // Check now, because gRPC does not signal when a small amount of buffered data has been written.
         maybeReleaseRoom();
         return true;
     }
 
-    /** Gives the room of a response back if the client has taken most of it. */
+    /** Releases a response's memory reservation if the client has read most of the response. */
     void maybeReleaseRoom() {
         if (sending && grpc.isReady()) {
             sending = false;
@@ -210,7 +235,7 @@ public final class Call implements Executor {
         }
     }
 
-    /** Gives back room that was granted for a response which is no longer due. */
+    /** Releases memory that was granted for a response that is no longer needed. */
     void releaseUnusedRoom() {
         if (!sending && room.isHeld()) {
             room.release();
@@ -221,7 +246,10 @@ public final class Call implements Executor {
         return room.isWaiting();
     }
 
-    /** Ends the call, unless it has ended. If a step has failed, it ends with that instead. */
+    /**
+     * Ends the call with a status, unless it has already ended. If one of its tasks has failed, that failure is
+     * reported instead.
+     */
     public void close(Status status) {
         Throwable thrown = failure;
         open = false;
@@ -235,7 +263,7 @@ public final class Call implements Executor {
         }
     }
 
-    /** Ends the call with what one of its steps has thrown. It never throws. */
+    /** Ends the call with an exception that one of its tasks has thrown. This method never throws. */
     void fail(Throwable thrown) {
         broken |= thrown instanceof Error;
         failure = thrown;
@@ -262,7 +290,10 @@ public final class Call implements Executor {
         return broken || room.isWaiting() || room.isHeld();
     }
 
-    /** Ends the call if a step has failed, or if a response that its client does not take is in the way. */
+    /**
+     * Ends the call if one of its tasks has failed, or if its client has stopped reading a response whose memory is
+     * needed.
+     */
     void onTick() {
         Throwable thrown = failure;
         if (thrown != null) {
@@ -282,20 +313,29 @@ public final class Call implements Executor {
         };
     }
 
-    /** Ends the call if its client has long taken nothing. For a service that keeps other memory for it meanwhile. */
+    /**
+     * Ends the call if its client has read nothing for a long time. Called by a service that holds additional memory
+     * for the call.
+     */
     public void resetIfStalled() {
         if (stalledTicks >= LONG_PATIENCE_TICKS) {
             reset();
         }
     }
 
-    /** A status would wait behind the responses. With this error, as with UNAVAILABLE, etcd's clients resume their watches. */
+    /**
+     * Resets the HTTP/2 stream, because a gRPC status would queue behind the unread responses. etcd's clients resume
+     * their watches after this error, as they do after UNAVAILABLE.
+     */
     private void reset() {
         room.blame();
         intake.reset(Http2Error.INTERNAL_ERROR);
     }
 
-    /** Runs a task on the event loop when the call is over, or now if it is. If it throws, it runs again. */
+    /**
+     * Runs a task on the event loop when the call ends, or immediately if it has already ended. A task that throws is
+     * retried.
+     */
     public void whenEnded(Runnable task) {
         if (ended) {
             task.run();
@@ -320,7 +360,7 @@ public final class Call implements Executor {
         sending = false;
     }
 
-    /** Frees what a call that has ended still has. It may be repeated. */
+    /** Releases the resources of a call that has ended. May be called repeatedly. */
     void cleanUp() {
         room.release();
         while (!endTasks.isEmpty()) {

@@ -5,25 +5,31 @@ import dev.coracle.etcd.internal.wire.Response;
 import io.grpc.ServerCall;
 import java.util.function.Consumer;
 
-/** Passes what happens to a call on to its service, and gives the call's place back. Confined to the call's event loop. */
+/**
+ * Forwards a call's gRPC events to its service, and releases the call's admission slot at the end. Confined to the
+ * call's event loop.
+ */
 abstract class CallListener extends ServerCall.Listener<byte[]> {
     /**
      * A call that has been admitted.
      *
-     * @param onReleased runs once, when the call has ended and has no more work under way
+     * @param onReleased runs once, when the call has ended and has no work in progress
      */
     record Admitted(
             ServerCall<byte[], Response> grpc, Intake intake, Runnable beforeStep, Consumer<CallListener> onReleased) {}
 
     final Call call;
 
-    /** Made in advance, so that a call can end when there is no memory. */
+    /** Preallocated, so that a call can end even when the heap is full. */
     private final Runnable release = this::maybeRelease;
 
     private final Consumer<CallListener> onReleased;
     private boolean released;
 
-    /** Ticks must not pile up behind a busy loop, or a client would seem to have stalled for all of them. */
+    /**
+     * Whether a tick is already queued on the event loop. If ticks piled up behind a busy loop, a client would appear
+     * to have stalled for all of them.
+     */
     private volatile boolean tickScheduled;
 
     CallListener(Admitted admitted) {
@@ -33,15 +39,18 @@ abstract class CallListener extends ServerCall.Listener<byte[]> {
 
     abstract void handle(byte[] request) throws CodecException;
 
-    /** A response that had to wait may be sent. */
+    /** Called when memory has become available for a waiting response. */
     abstract void onRoom();
 
-    /** Thread-safe. */
+    /** Checks whether the call needs {@link #onTick}. Thread-safe. */
     abstract boolean needsTicks();
 
     abstract void onTick();
 
-    /** Whether the call has no work under way. Otherwise a task runs on the event loop when that is done. */
+    /**
+     * Returns true if the call has no work in progress. Otherwise returns false, and runs {@code whenIdle} on the event
+     * loop when the work is done.
+     */
     abstract boolean isIdleOr(Runnable whenIdle);
 
     @Override
@@ -66,7 +75,10 @@ abstract class CallListener extends ServerCall.Listener<byte[]> {
         onComplete();
     }
 
-    /** Called on one thread. If it throws, it may be called again. */
+    /**
+     * Schedules a tick on the event loop if the call needs one. Only one thread calls this, and may call it again after
+     * an exception.
+     */
     void maybeScheduleTick() {
         if (!tickScheduled && needsTicks()) {
             try {
@@ -95,7 +107,10 @@ abstract class CallListener extends ServerCall.Listener<byte[]> {
         }
     }
 
-    /** A canceled call keeps its place and its bytes until its work is done, or canceling would get around the limits. */
+    /**
+     * Releases the call's slot and memory once it has ended and is idle. A canceled call keeps both until its work is
+     * done, or canceling would bypass the limits.
+     */
     private void maybeRelease() {
         if (call.hasEnded() && !released) {
             call.cleanUp();

@@ -1,8 +1,8 @@
 package dev.coracle.etcd.internal.call;
 
-/** What the calls of one connection have in common: above all, its shares of the server's limits. */
+/** The state shared by the calls of one connection, mainly the connection's shares of the server's limits. */
 public final class Connection {
-    /** What the connections of a server share. */
+    /** The server-wide limits that all connections share. */
     static final class Capacity {
         private final Places calls;
         private final Places streams;
@@ -28,7 +28,7 @@ public final class Connection {
     final ResponseRoom.Share responses;
     private final Places.Share watches;
 
-    /** Confined to the connection's event loop. */
+    /** Whether a health probe is in progress. Confined to the connection's event loop. */
     private boolean probing;
 
     Connection(Capacity capacity) {
@@ -44,12 +44,12 @@ public final class Connection {
         return watches;
     }
 
-    /** Notes that the client has made the read with which a probe of health begins. */
+    /** Records that the client has made the read that starts a health probe. */
     public void beginProbe() {
         probing = true;
     }
 
-    /** Ends a probe of health, and returns whether one had begun. */
+    /** Ends a health probe, and returns whether one was in progress. */
     public boolean maybeEndProbe() {
         boolean begun = probing;
         probing = false;

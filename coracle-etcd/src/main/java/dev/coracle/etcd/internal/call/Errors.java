@@ -10,7 +10,10 @@ import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Failures as etcd reports them. Its clients recognize an error by code and text, so the texts must not change. */
+/**
+ * The gRPC errors that etcd reports. etcd's clients recognize an error by its code and message, so the messages must
+ * not change.
+ */
 public final class Errors {
     public static final Status NO_LEADER = etcd(Status.UNAVAILABLE, "no leader");
     public static final Status STOPPED = etcd(Status.UNAVAILABLE, "server stopped");
@@ -38,7 +41,7 @@ public final class Errors {
 
     private Errors() {}
 
-    /** The status for what a request has failed with. */
+    /** Returns the gRPC status for a request's failure. */
     public static Status of(Throwable failure) {
         Throwable cause = Failures.cause(failure);
         if (cause instanceof StatusRuntimeException known) {
@@ -61,7 +64,10 @@ public final class Errors {
                 : Status.INTERNAL.withDescription("the call failed unexpectedly; the member's log says how");
     }
 
-    /** The status for a passing failure that has lasted too long. Clients take only one code as a reason to try again. */
+    /**
+     * Returns the status for a transient failure that has outlasted the timeout. Its code is always UNAVAILABLE, the
+     * only code that clients retry.
+     */
     static Status ofPassing(Throwable failure) {
         Status status = of(failure);
         return status.getCode() == Status.Code.UNAVAILABLE ? status : TIMED_OUT;

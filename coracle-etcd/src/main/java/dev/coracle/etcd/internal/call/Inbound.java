@@ -16,18 +16,24 @@ import java.util.Deque;
 import java.util.Objects;
 
 /**
- * Counts the requests of one connection before gRPC sees them. gRPC reopens the connection's window as soon as data arrives, so
- * every stream can fill its own, and it tells tracers only of the message that a call has asked for. Confined to the
- * connection's event loop.
+ * Accounts for the memory of one connection's requests before gRPC sees them. This is needed because gRPC reopens the
+ * connection's flow-control window as soon as data arrives, so every stream can fill its own window, and tracers see
+ * only the message that a call has requested. Confined to the connection's event loop.
  */
 final class Inbound extends Http2FrameListenerDecorator {
-    /** The objects that hold one frame. They matter when frames are tiny. */
+    /** The approximate heap overhead of one buffered frame, which matters when frames are tiny. */
     private static final int FRAME_OVERHEAD_BYTES = 160;
 
-    /** A stream outlasts its call until the client has taken the status and closed its side. */
+    /**
+     * The maximum number of HTTP/2 streams without an active call. A stream outlives its call until the client has read
+     * the status and closed its side.
+     */
     private static final int MAX_STREAMS_WITHOUT_CALL = 1024;
 
-    /** gRPC begins a call while it handles the headers, because the server's executor is direct. */
+    /**
+     * Passes a stream's intake to its new call. This works because the server's executor is direct, so gRPC starts the
+     * call while it handles the headers.
+     */
     private static final ThreadLocal<Intake> OPENING = new ThreadLocal<>();
 
     private final Http2ConnectionHandler handler;
@@ -39,12 +45,13 @@ final class Inbound extends Http2FrameListenerDecorator {
         super(handler.decoder().frameListener());
         this.handler = handler;
         this.connection = connection;
-        // Otherwise the buffer that joins split frames grows with every read of a turn.
+        // Discard consumed bytes after each read. Otherwise the buffer that joins split frames grows with every
+        // consecutive read.
         handler.setDiscardAfterReads(1);
         key = handler.connection().newKey();
     }
 
-    /** The intake of the call that is beginning on this thread. */
+    /** Returns the intake of the call that is starting on this thread. */
     static Intake opening() {
         return Objects.requireNonNull(OPENING.get(), "a call has begun outside of its headers");
     }
@@ -107,7 +114,7 @@ final class Inbound extends Http2FrameListenerDecorator {
         super.onWindowUpdateRead(context, id, increment);
     }
 
-    /** The requests of one call of gRPC. */
+    /** Accounts for the request memory of one gRPC call. */
     private final class StreamIntake extends Intake {
         private final ChannelHandlerContext context;
         private final Http2Stream stream;
@@ -117,7 +124,10 @@ final class Inbound extends Http2FrameListenerDecorator {
 
         private long frameBytes;
 
-        /** What the window for responses would be if nothing had been sent since {@link #hasSentMore}. */
+        /**
+         * The size that the response flow-control window would have if nothing had been sent since the last
+         * {@link #hasSentMore}.
+         */
         private long untouchedWindow;
 
         private StreamIntake(ChannelHandlerContext context, Http2Stream stream) {
@@ -175,13 +185,14 @@ final class Inbound extends Http2FrameListenerDecorator {
         @Override
         protected void reset(Http2Error error) {
             try {
-                // gRPC frees a call when it hears of a reset, whether or not the socket takes ours.
+                // Simulate a reset from the client, so that gRPC frees the call even if our own reset cannot be written
+                // to the socket.
                 listener.onRstStreamRead(context, stream.id(), Http2Error.CANCEL.code());
             } catch (Http2Exception e) {
                 handler.onError(context, false, e);
             }
             var unused = handler.resetStream(context, stream.id(), error.code(), context.newPromise());
-            // Netty would keep the queued responses until the socket has taken the reset.
+            // Close the stream now, or Netty would keep the queued responses until the reset is written to the socket.
             handler.closeStream(stream, context.newSucceededFuture());
             handler.flush(context);
         }

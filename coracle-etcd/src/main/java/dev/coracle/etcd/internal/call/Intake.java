@@ -7,8 +7,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call's link to its connection. It counts the call's requests, from their arrival until it asks for the next one or is done.
- * Confined to the connection's event loop.
+ * Links a call to its connection, and accounts for the memory of the call's requests. A request counts from its arrival
+ * until the call requests the next one or ends. Confined to the connection's event loop.
  */
 public abstract class Intake {
     private final EventExecutor loop;
@@ -17,7 +17,7 @@ public abstract class Intake {
     private boolean unary;
     private boolean done;
 
-    /** Both are null if the call was refused at once. */
+    /** The call and its memory claim. Both are null if the call was refused immediately. */
     private @Nullable Call call;
 
     private Budget.@Nullable Claim claim;
@@ -27,16 +27,16 @@ public abstract class Intake {
         this.connection = connection;
     }
 
-    /** The memory of what has arrived, and has not been delivered as a request. */
+    /** Returns the size of the received data that has not been delivered as a request yet. */
     protected abstract long unreadBytes();
 
     /** Whether any bytes of responses have gone to the socket since the last call of this method. */
     protected abstract boolean hasSentMore();
 
-    /** Ends the call at once, and drops what is queued for it. */
+    /** Ends the call immediately, and discards its queued data. */
     protected abstract void reset(Http2Error error);
 
-    /** A response in the form in which it is sent. */
+    /** Converts a response to the format in which it is sent. */
     protected Response encode(Response response) {
         return response;
     }
@@ -49,7 +49,7 @@ public abstract class Intake {
         return connection;
     }
 
-    /** Lets data in for a call. Without this, it is dropped. */
+    /** Starts accepting data for an admitted call. Until then, incoming data is dropped. */
     void open(Call admitted, boolean isUnary) {
         claim = (isUnary ? connection.callRequests : connection.streamRequests)
                 .newClaim(() -> admitted.execute(() -> refuse(admitted)));
@@ -61,7 +61,7 @@ public abstract class Intake {
         return call != null;
     }
 
-    /** Whether the call is about to be refused. */
+    /** Checks whether the call has been evicted from the memory budget, and is about to be refused. */
     final boolean isEvicted() {
         return claim != null && claim.isEvicted();
     }
@@ -73,10 +73,11 @@ public abstract class Intake {
 
     /** Notes that a request has been delivered, and returns whether it may be served. */
     boolean maybeServe(int bytes) {
-        // A request counts as it is after decompression.
+        // Count the request at its decompressed size.
         requestBytes = bytes;
         done = unary;
-        // A refusal promises that a request has had no effect.
+        // Protect a unary call from eviction once it is served, because a refusal promises that the request had no
+        // effect.
         return recount() && (!unary || Objects.requireNonNull(claim).maybePin());
     }
 
@@ -85,7 +86,7 @@ public abstract class Intake {
         recount();
     }
 
-    /** Gives all memory back, after the call has ended. */
+    /** Releases all of the call's request memory after the call has ended. */
     void release() {
         requestBytes = 0;
         if (claim != null) {
@@ -93,7 +94,7 @@ public abstract class Intake {
         }
     }
 
-    /** Counts {@link #unreadBytes} anew, and returns whether the call may go on. */
+    /** Updates the memory claim from {@link #unreadBytes}, and returns whether the call may continue. */
     public final boolean recount() {
         Budget.Claim own = Objects.requireNonNull(claim);
         own.resize(requestBytes + unreadBytes());
@@ -102,7 +103,8 @@ public abstract class Intake {
 
     private void refuse(Call refused) {
         refused.close(Errors.TOO_MANY_REQUESTS);
-        // This runs after gRPC's flush. A status waits behind responses that are not taken, and the requests with it.
+        // This runs after gRPC's flush. Reset the stream if the status is stuck behind unread responses, since the
+        // requests would otherwise stay in memory.
         refused.execute(() -> {
             if (!refused.hasEnded()) {
                 reset(Http2Error.ENHANCE_YOUR_CALM);

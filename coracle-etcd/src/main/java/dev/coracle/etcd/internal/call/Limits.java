@@ -3,22 +3,31 @@ package dev.coracle.etcd.internal.call;
 import dev.coracle.node.transport.OpenFiles;
 
 /**
- * What one server takes at most. Beyond a limit it refuses at once.
+ * The resource limits of one server. Requests beyond a limit are refused immediately.
  *
- * @param calls the unary calls under way, including those that wait for a lock
- * @param streams the open streams of watches, renewals and observers
- * @param watches the watches of all streams together
- * @param bufferedBytes the limit on each of these: the requests of unary calls, the requests that streams have not served, and
- *     one response; the large responses that clients have not taken may have twice as much
+ * @param calls the maximum number of unary calls in progress, including those that wait for a lock
+ * @param streams the maximum number of open watch, keep-alive and observe streams
+ * @param watches the maximum number of watches across all streams
+ * @param bufferedBytes a separate limit for each of these: the requests of unary calls, the unprocessed requests of
+ *     streams, and a single response. Large responses that clients have not read may use twice as much.
  */
 public record Limits(int connections, int calls, int streams, int watches, long bufferedBytes) {
-    /** The largest message that is read. As in etcd, it leaves room to refuse a request of over 1.5 MiB with the proper error. */
+    /**
+     * The maximum size of a received message. As in etcd, it exceeds the request limit of 1.5 MiB, so that an oversized
+     * request gets the proper error.
+     */
     public static final int MAX_MESSAGE_BYTES = 2 << 20;
 
-    /** In a smaller heap the numbers shrink in proportion: a call or a stream takes about 4 KiB, and a connection 7. */
+    /**
+     * The heap size below which the default limits shrink proportionally. A call or a stream takes about 4 KiB, and a
+     * connection about 7 KiB.
+     */
     private static final long FULL_HEAP_BYTES = 192 << 20;
 
-    /** The limits for this process. The members' port takes up to half of its file descriptors, and the log needs some. */
+    /**
+     * Returns the default limits for this process. They allow for the Raft port, which uses up to half of the file
+     * descriptors, and for the log's files.
+     */
     public static Limits defaults() {
         long heapBytes = Runtime.getRuntime().maxMemory();
         double scale = Math.min(1, (double) heapBytes / FULL_HEAP_BYTES);
@@ -30,7 +39,7 @@ public record Limits(int connections, int calls, int streams, int watches, long 
                 heapBytes / 8);
     }
 
-    /** The most that the entries or events of one response may take. */
+    /** Returns the maximum total size of the entries or events in one response. */
     public long responseBytes() {
         return Math.min(1 << 30, bufferedBytes);
     }

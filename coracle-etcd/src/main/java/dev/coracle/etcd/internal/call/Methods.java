@@ -20,15 +20,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The methods of a server, and the admission of their calls. All methods are added before a port opens. */
+/**
+ * The registry of a server's gRPC methods, which also admits or refuses their calls. All methods must be added before a
+ * port opens.
+ */
 public final class Methods extends HandlerRegistry {
-    /** Answers a request. It runs on an event loop, so it must not block. */
+    /** Handles a unary request. It runs on an event loop, so it must not block. */
     @FunctionalInterface
     public interface Unary<T> {
         CompletableFuture<Response> answer(T request, Call call);
     }
 
-    /** What serves the calls of one method. */
+    /** The handler for the calls of one gRPC method. */
     public static final class Method {
         private final boolean unary;
         private final ListenerFactory factory;
@@ -44,14 +47,14 @@ public final class Methods extends HandlerRegistry {
     }
 
     /**
-     * gRPC queues 32 KiB of responses for a call before it is no longer ready, and tiny ones take ten times their size. Only so
-     * many streams get that much. All other calls get {@link #SHORT_QUEUE_BYTES}.
+     * The maximum number of streams that get gRPC's default 32 KiB response queue. The number is limited because tiny
+     * responses use ten times their size in memory. All other calls get {@link #SHORT_QUEUE_BYTES}.
      */
     private static final int MAX_LONG_QUEUES = 64;
 
     private static final int SHORT_QUEUE_BYTES = 1 << 10;
 
-    /** For how many ticks the member may be behind before clients are sent to another. */
+    /** The number of ticks for which this member may lag behind before its clients are made to use another member. */
     private static final int MAX_BEHIND_TICKS = 3;
 
     private static final Metadata.Key<String> HAS_LEADER =
@@ -65,18 +68,23 @@ public final class Methods extends HandlerRegistry {
     private final Runnable beforeStep;
     private final Semaphore longQueues = new Semaphore(MAX_LONG_QUEUES);
 
-    /** The calls that have a place. */
+    /** The calls that have been admitted and not yet released. */
     private final Set<CallListener> listeners = ConcurrentHashMap.newKeySet();
 
     private volatile boolean stopped;
 
     /**
-     * For how many ticks in a row the member has been behind. Its watches are silent then, so a client that kept its lease alive here
-     * would block a lock without ever seeing its turn. Written by {@link #tick}.
+     * The number of consecutive ticks for which this member has lagged behind. Its watches get no events then, so a
+     * client that kept its lease alive here would block a lock without ever learning that it holds it. Written by
+     * {@link #tick}.
      */
     private volatile long behindTicks;
 
-    /** @param beforeStep runs before each step of a call, so that tests can make it fail */
+    /**
+     * Creates a registry without methods.
+     *
+     * @param beforeStep runs before each task of a call, so that tests can inject failures
+     */
     public Methods(Limits limits, BooleanSupplier knowsLeader, BooleanSupplier isBehind, Runnable beforeStep) {
         this.isBehind = isBehind;
         this.knowsLeader = knowsLeader;
@@ -84,19 +92,22 @@ public final class Methods extends HandlerRegistry {
         capacity = new Connection.Capacity(limits);
     }
 
-    /** The shares of a new connection in the server's limits. */
+    /** Creates a new connection's shares of the server's limits. */
     public Connection connection() {
         return new Connection(capacity);
     }
 
-    /** Counts the requests of a connection of gRPC. It must be called before the connection's first frame is read. */
+    /**
+     * Starts accounting for the requests of a gRPC connection. Must be called before the connection's first frame is
+     * read.
+     */
     public Connection admit(Http2ConnectionHandler handler) {
         Connection connection = connection();
         handler.decoder().frameListener(new Inbound(handler, connection));
         return connection;
     }
 
-    /** A method without a name, which gRPC does not serve. */
+    /** Creates a unary method that is not registered under a name, so gRPC does not serve it. */
     public static <T> Method unary(Parser<T> parser, Unary<T> method) {
         return new Method(true, (admitted, needsLeader) -> new UnaryListener<>(admitted, parser, method));
     }
@@ -114,7 +125,7 @@ public final class Methods extends HandlerRegistry {
                                 admitted, method, () -> needsLeader && !knowsLeader.getAsBoolean())));
     }
 
-    /** The method of a full name, or null if it is not served. */
+    /** Returns the method with the given full name, or null if it is not served. */
     public @Nullable Method find(String name) {
         return methods.get(name);
     }
@@ -129,7 +140,10 @@ public final class Methods extends HandlerRegistry {
                         (grpc, headers) -> refuse(grpc, Unserved.status(name)));
     }
 
-    /** Gives all calls their tick, about once a second. They have no timers of their own, which one failure could stop. */
+    /**
+     * Schedules a tick for all calls. Called about once a second. Calls have no timers of their own, because a single
+     * failure could stop such a timer.
+     */
     public void tick() {
         if (!stopped) {
             listeners.forEach(CallListener::maybeScheduleTick);
@@ -192,7 +206,7 @@ public final class Methods extends HandlerRegistry {
             intake.open(call, unary);
             start(grpc, call, unary);
         };
-        // Nothing may throw from here on: the place comes back only if gRPC gets the listener.
+        // Nothing may throw after this point, because the slot is released only if gRPC gets the listener.
         if (!places.maybeTake(1)) {
             return refuse(grpc, Errors.TOO_MANY_REQUESTS);
         }

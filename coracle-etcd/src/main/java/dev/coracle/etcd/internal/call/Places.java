@@ -1,8 +1,8 @@
 package dev.coracle.etcd.internal.call;
 
 /**
- * Limits the number of calls, streams or watches. Beyond the limit there is a reserve for connections that have few, so that a
- * client which has taken all places does not keep another from releasing its lock. Thread-safe.
+ * Limits the number of calls, streams or watches. Connections that use only a few slots can draw on a reserve beyond
+ * the limit, so that a client that has taken all slots cannot keep another from releasing its lock. Thread-safe.
  */
 public final class Places {
     private static final int FEW = 64;
@@ -10,7 +10,7 @@ public final class Places {
     private final int limit;
     private final int reserve;
 
-    /** The sum of all shares. Guarded by this, like them. */
+    /** The number of slots taken by all connections. This field and the per-connection counts are guarded by this. */
     private int total;
 
     Places(int limit) {
@@ -18,7 +18,7 @@ public final class Places {
         reserve = limit / 8;
     }
 
-    /** The places of one connection. */
+    /** The slots taken by one connection. */
     public final class Share {
         private int taken;
 

@@ -5,10 +5,11 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Limits the memory of large responses, from before they are encoded until the client has taken them. Thread-safe.
+ * Limits the memory of large responses, from before they are encoded until the client has read them. Thread-safe.
  *
- * <p>A connection must leave more free than it holds already. So a client that does not read gets about half of the room, and
- * others still find some. A response must also leave a multiple of its own size, so that large ones cannot keep smaller ones out.
+ * <p>A connection must leave more memory free than it already holds. A client that does not read therefore gets at most
+ * about half of the budget. A response must also leave a multiple of its own size free, so that large responses cannot
+ * block smaller ones.
  */
 final class ResponseRoom {
     private static final int HEADROOM_FACTOR = 8;
@@ -25,24 +26,31 @@ final class ResponseRoom {
         this.maxBytes = maxBytes;
     }
 
-    /** Whether a claim is in the way. */
+    /** How urgently other calls need the memory that a claim holds. */
     enum Pressure {
         NONE,
-        /** Calls of its own connection wait, or over half of the room is taken. */
+        /** Other calls on the same connection are waiting, or more than half of the budget is in use. */
         LOW,
-        /** Calls of other connections wait. */
+        /** Calls on other connections are waiting. */
         HIGH
     }
 
-    /** What the calls of one connection hold. */
+    /** The response memory held by the calls of one connection. */
     final class Share {
         private final Set<Claim> waiting = new LinkedHashSet<>();
         private long bytes;
 
-        /** Whether one of its calls was reset since it began to wait. Its others probably do not read either, so they go last. */
+        /**
+         * Whether one of this connection's calls was reset since the connection began to wait. Its other calls probably
+         * do not read either, so they are served last.
+         */
         private boolean blamed;
 
-        /** @param onGranted runs on any thread and under the room's lock, so it only passes the news on */
+        /**
+         * Creates the claim for a new call.
+         *
+         * @param onGranted runs on any thread and under the budget's lock, so it should only schedule work
+         */
         Claim newClaim(Runnable onGranted) {
             return new Claim(this, onGranted);
         }
@@ -53,7 +61,7 @@ final class ResponseRoom {
         }
     }
 
-    /** The room for one response of a call. It holds bytes or waits for some, but never both. */
+    /** The memory reservation for one response of a call. It either holds memory or waits for memory, never both. */
     final class Claim {
         private final Share share;
         private final Runnable onGranted;
@@ -74,15 +82,17 @@ final class ResponseRoom {
         }
 
         /**
-         * Exchanges what it holds for a size, and returns whether there was room.
+         * Replaces the current reservation with one of {@code size} bytes, and returns whether the memory was
+         * available.
          *
-         * @param mayWait whether it waits for the size if there is no room; otherwise it may use most of the headroom
+         * @param mayWait whether to wait for the memory if it is unavailable; if false, the reservation may use most of
+         *     the headroom
          */
         boolean maybeReserve(long size, boolean mayWait) {
             synchronized (ResponseRoom.this) {
                 long granted = bytes;
                 clear();
-                // A response may have grown a little while it waited. That must not send it back to the end.
+                // A response may have grown slightly while it waited. That must not send it to the back of the queue.
                 boolean fits = size <= granted || share.fits(size, !mayWait || size <= 2 * granted);
                 if (fits) {
                     hold(size);
@@ -98,7 +108,7 @@ final class ResponseRoom {
             }
         }
 
-        /** Gives back what it holds, or stops waiting. */
+        /** Releases the reserved memory, or stops waiting for memory. */
         void release() {
             // In this order, because a grant sets the bytes before it ends the wait.
             if (isWaiting() || isHeld()) {
@@ -109,7 +119,7 @@ final class ResponseRoom {
             }
         }
 
-        /** Notes that its client has not taken the response. */
+        /** Records that the client has not read the response, which lowers its connection's priority. */
         void blame() {
             synchronized (ResponseRoom.this) {
                 share.blamed = !share.waiting.isEmpty();
@@ -147,7 +157,10 @@ final class ResponseRoom {
         }
     }
 
-    /** Grants what fits to the shares that are blamed, or to the others. Returns whether none of them waits any more. */
+    /**
+     * Grants available memory to the waiting connections whose {@code blamed} flag matches. Returns true if none of
+     * them is still waiting.
+     */
     private boolean grantAll(boolean blamed) {
         boolean all = true;
         for (Iterator<Share> shares = waitingShares.iterator(); shares.hasNext(); ) {

@@ -2,14 +2,17 @@ package dev.coracle.etcd.internal.call;
 
 import dev.coracle.codec.CodecException;
 
-/** Serves one streaming call, on its event loop. The first request is let in for it; it asks for each further one. */
+/**
+ * Handles one streaming call on its event loop. The first request is delivered automatically; the handler must ask for
+ * each further one.
+ */
 public interface StreamHandler {
     void onRequest(byte[] request) throws CodecException;
 
-    /** The client sends no more requests. */
+    /** Called when the client has finished sending requests. */
     default void onHalfClose() {}
 
-    /** The client has taken what was sent, or there is room for a response that had to wait. */
+    /** Called when the client has read the earlier responses, or memory has become available for a waiting response. */
     void onReady();
 
     /** Called about once a second. */

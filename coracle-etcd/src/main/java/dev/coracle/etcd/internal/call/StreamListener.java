@@ -4,16 +4,23 @@ import dev.coracle.codec.CodecException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
-/** Drives the handler of a stream. */
+/** Forwards the events of a streaming call to its {@link StreamHandler}. */
 final class StreamListener extends CallListener {
-    /** As in etcd, a stream that requires a leader outlasts an ordinary election. */
+    /**
+     * The number of ticks without a leader after which a stream that requires one is closed. As in etcd, this outlasts
+     * an ordinary election.
+     */
     private static final int MAX_LEADERLESS_TICKS = 3;
 
     private final StreamHandler handler;
     private final BooleanSupplier lacksLeader;
     private int leaderlessTicks;
 
-    /** @param lacksLeader whether the client requires a leader, and none is known */
+    /**
+     * Creates a listener and its handler.
+     *
+     * @param lacksLeader whether the client requires a leader, and none is known
+     */
     StreamListener(Admitted admitted, Function<Call, StreamHandler> method, BooleanSupplier lacksLeader) {
         super(admitted);
         this.lacksLeader = lacksLeader;
@@ -28,7 +35,7 @@ final class StreamListener extends CallListener {
 
     @Override
     public void onHalfClose() {
-        // An evicted call has dropped a request, and must not end as if all were answered.
+        // An evicted call has dropped a request, so it must not end as if all requests had been processed.
         if (!call.intake().isEvicted()) {
             call.guard(handler::onHalfClose);
         }
@@ -45,7 +52,7 @@ final class StreamListener extends CallListener {
     @Override
     void onRoom() {
         handler.onReady();
-        // The handler may use the room in a task of its own, which then runs before this one.
+        // Release unused memory in a later task, because the handler may use it in a task that it has just scheduled.
         call.execute(call::releaseUnusedRoom);
     }
 

@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the one request of a call. */
+/** Handles the single request of a unary call. */
 final class UnaryListener<T> extends CallListener {
     private static final int MAX_WAITING_TICKS = 30;
 
@@ -16,7 +16,7 @@ final class UnaryListener<T> extends CallListener {
     private final Methods.Unary<T> method;
     private @Nullable T request;
 
-    /** Null before the request, and once the response has been sent or dropped. */
+    /** The pending response. Null before the request arrives, and after the response has been sent or dropped. */
     private @Nullable CompletableFuture<Response> answer;
 
     private int waitingTicks;

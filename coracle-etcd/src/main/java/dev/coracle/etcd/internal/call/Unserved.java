@@ -2,11 +2,11 @@ package dev.coracle.etcd.internal.call;
 
 import io.grpc.Status;
 
-/** What to tell the caller of a method that is not served. */
+/** Creates the errors for etcd methods that Coracle does not implement. */
 public final class Unserved {
     private Unserved() {}
 
-    /** The refusal of a method, by its full name. It names what to use instead. */
+    /** Returns the UNIMPLEMENTED status for a method's full name. The message names an alternative. */
     public static Status status(String method) {
         return Status.UNIMPLEMENTED.withDescription("Coracle does not serve " + method + ": " + alternative(method));
     }

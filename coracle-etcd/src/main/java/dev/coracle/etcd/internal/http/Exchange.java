@@ -29,14 +29,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request of HTTP and its response, which the methods take for a call of gRPC. Confined to the connection's event loop. The
- * listener is never told anything from within a method that it has called.
+ * Adapts one HTTP request and its response to a gRPC server call. Confined to the connection's event loop. The listener
+ * is never called reentrantly, from within a method that it has called.
  */
 final class Exchange extends ServerCall<byte[], Response> {
-    /** How long a body may take to arrive, and a response may stay where it is. */
+    /** The number of ticks that a request body may take to arrive, and that a response may go without progress. */
     private static final int PATIENCE_TICKS = 30;
 
-    /** With this much that the socket has not taken, a stream is not ready. */
+    /** A stream is not ready while this many bytes are waiting to be written to the socket. */
     private static final int QUEUE_BYTES = 1 << 10;
 
     private final Gateway gateway;
@@ -46,7 +46,7 @@ final class Exchange extends ServerCall<byte[], Response> {
     private final HttpHeaders headers = new DefaultHttpHeaders();
     private final Future<?> timer;
 
-    // These four stay as they are if the request is refused at once.
+    // These four fields keep their initial values if the request is refused immediately.
     private Listener<byte[]> listener = new Listener<>() {};
     private RequestBody body = new RequestBody(Messages.EMPTY, false);
     private Message responseType = Messages.EMPTY;
@@ -58,7 +58,7 @@ final class Exchange extends ServerCall<byte[], Response> {
     private int wantedRequests;
     private boolean begun;
 
-    /** Whether the response is complete, or the link has ended. Nothing more is given to the link then. */
+    /** Whether the response is complete or the link has closed. Nothing more is sent after that. */
     private boolean finished;
 
     private boolean closed;
@@ -79,7 +79,7 @@ final class Exchange extends ServerCall<byte[], Response> {
         omitsBody = true;
     }
 
-    /** Ends the call after a time, as if its client had canceled it. */
+    /** Sets a timeout after which the call ends with DEADLINE_EXCEEDED. */
     void endAfter(long nanos) {
         deadline = context.executor()
                 .schedule(
@@ -112,13 +112,13 @@ final class Exchange extends ServerCall<byte[], Response> {
         }
     }
 
-    /** The whole body has come. */
+    /** Called when the whole request body has arrived. */
     void onReceived() {
         received = true;
         deliver();
     }
 
-    /** The response has been sent, or never will be. */
+    /** Called when the response has been sent, or can no longer be sent. */
     void onClosed() {
         if (!closed) {
             closed = true;
@@ -171,7 +171,7 @@ final class Exchange extends ServerCall<byte[], Response> {
 
     @Override
     public void sendHeaders(Metadata unused) {
-        // The head waits for the first message, because an error before that has a status of its own.
+        // The HTTP headers are sent with the first message, because an earlier error needs a different HTTP status.
     }
 
     @Override
@@ -204,7 +204,10 @@ final class Exchange extends ServerCall<byte[], Response> {
         refuse(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE, Errors.TOO_LARGE);
     }
 
-    /** Ends a request that has not been received, with a status of HTTP that does not follow from the code. */
+    /**
+     * Rejects a request that has not been fully received, with an explicit HTTP status instead of the one derived from
+     * the gRPC code.
+     */
     void refuse(HttpResponseStatus status, Status reason) {
         send(Page.error(status, reason), true);
     }
@@ -248,7 +251,7 @@ final class Exchange extends ServerCall<byte[], Response> {
     }
 
     private void write(ByteBuf content, boolean last) {
-        // The end of a stream has no bytes, but can be stalled too.
+        // Count one extra byte, so that a stall is detected even for the empty end of a stream.
         int size = content.readableBytes() + 1;
         finished = last;
         unsentBytes += size;
@@ -273,7 +276,7 @@ final class Exchange extends ServerCall<byte[], Response> {
         try {
             context.executor().execute(task);
         } catch (RejectedExecutionException e) {
-            // The server has closed, and has ended all calls before.
+            // The server has closed, and has already ended all calls.
         }
     }
 

@@ -26,14 +26,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the requests of plain HTTP into calls of the same methods as gRPC's, under the same limits. */
+/** Serves plain HTTP requests by translating them into calls of the gRPC methods, under the same limits. */
 public final class Gateway {
-    /** How etcd's gateway is told what gRPC's clients say with {@code hasleader}. */
+    /** The HTTP header that corresponds to the gRPC metadata key {@code hasleader} in etcd's gateway. */
     private static final AsciiString HAS_LEADER = AsciiString.of("grpc-metadata-hasleader");
 
     private static final AsciiString TIMEOUT = AsciiString.of("grpc-timeout");
 
-    /** A number, and one of the units below. */
+    /** The format of a {@code grpc-timeout} value: a number followed by one of the units below. */
     private static final Pattern TIMEOUT_VALUE = Pattern.compile("\\+?(\\d{1,18})([HMSmun])");
 
     private static final Map<String, TimeUnit> TIMEOUT_UNITS = Map.of(
@@ -52,7 +52,7 @@ public final class Gateway {
 
     private static final AsciiString FETCH_SITE = AsciiString.of("sec-fetch-site");
 
-    /** What a proxy may put before the path. */
+    /** Matches the scheme and authority that a proxy may put before the request path. */
     private static final Pattern AUTHORITY = Pattern.compile("^https?://[^/]*");
 
     private final Methods methods;
@@ -60,7 +60,11 @@ public final class Gateway {
     private final Duration tick;
     private final int maxResponseBytes;
 
-    /** @param tick the unit of all timeouts, which is a second except in tests */
+    /**
+     * Creates a gateway.
+     *
+     * @param tick the unit of all timeouts, which is a second except in tests
+     */
     public Gateway(Methods methods, Probes probes, Limits limits, Duration tick) {
         this.methods = methods;
         this.probes = probes;
@@ -74,7 +78,10 @@ public final class Gateway {
                 new HttpResponseEncoder(), new HttpRequestDecoder(), new Http1Connection(this, methods.connection()));
     }
 
-    /** Serves gRPC and other requests of HTTP/2. It must be called before the connection's first frame is read. */
+    /**
+     * Serves both gRPC and plain requests on an HTTP/2 connection. Must be called before the connection's first frame
+     * is read.
+     */
     public void serveHttp2(Http2ConnectionHandler handler) {
         var connection = methods.admit(handler);
         handler.decoder().frameListener(new Http2Requests(this, handler, connection));
@@ -89,9 +96,9 @@ public final class Gateway {
     }
 
     /**
-     * Begins or refuses a request whose head has come.
+     * Starts or refuses a request whose headers have arrived.
      *
-     * @param headers finds a header by its name in lower case
+     * @param headers looks up a header by its lowercase name
      */
     void begin(Exchange exchange, String verb, String target, Function<AsciiString, @Nullable CharSequence> headers) {
         if (verb.equals("HEAD")) {
@@ -126,9 +133,9 @@ public final class Gateway {
     private void call(Exchange exchange, Route route, Function<AsciiString, @Nullable CharSequence> headers) {
         Methods.Method method = methods.find(route.method());
         CharSequence length = headers.apply(HttpHeaderNames.CONTENT_LENGTH);
-        // Browsers name the origin of every POST. The port has no page of its own, so an origin that matches the host
-        // is another site too, which has pointed its name here. The type of the content proves nothing: curl sends that
-        // of a form.
+        // Refuse requests from browsers, which send an Origin with every POST. This port serves no pages, so even a
+        // matching origin is another site that has pointed its DNS name here. The content type cannot be used for this
+        // check, because curl also sends a form's type.
         if (headers.apply(HttpHeaderNames.ORIGIN) != null || headers.apply(FETCH_SITE) != null) {
             exchange.close(Status.PERMISSION_DENIED.withDescription(
                     "a page in a browser must not use etcd's API; send neither Origin nor Sec-Fetch-Site"));
@@ -145,7 +152,10 @@ public final class Gateway {
         }
     }
 
-    /** Returns false if the header is malformed, and the request has been refused. */
+    /**
+     * Applies the request's timeout header, if any. Returns false if the header is malformed, in which case the request
+     * has been refused.
+     */
     private static boolean maybeLimitTime(Exchange exchange, @Nullable CharSequence timeout) {
         if (timeout == null || timeout.length() == 0) {
             return true;

@@ -33,34 +33,46 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Serves the requests of a connection of HTTP/1.1, one at a time. Confined to its event loop. */
+/** Serves the requests of one HTTP/1.1 connection, one at a time. Confined to its event loop. */
 final class Http1Connection extends ChannelDuplexHandler {
     private static final Logger LOG = LoggerFactory.getLogger(Http1Connection.class);
 
-    /** Until the head of the next request must be complete. It is more than the minute between two scrapes. */
+    /**
+     * The number of ticks within which the next request's headers must arrive. It exceeds the minute between two
+     * metrics scrapes.
+     */
     private static final int IDLE_TICKS = 75;
 
-    /** How long the rest of a refused request is dropped. Closing earlier would destroy the refusal on its way. */
+    /**
+     * The number of ticks for which the rest of a refused request is read and discarded. Closing earlier could reset
+     * the connection before the client receives the error.
+     */
     private static final int LINGER_TICKS = 5;
 
-    /** How long a request may wait behind another. Nothing is read meanwhile, so a client that leaves is not noticed. */
+    /**
+     * The number of ticks that a pipelined request may wait. Reading is paused meanwhile, so a client's disconnect
+     * would go unnoticed.
+     */
     private static final int PIPELINE_TICKS = 30;
 
     private final Gateway gateway;
     private final Connection connection;
 
-    /** What has been read behind the request that is being served. Reading pauses while there is any. */
+    /** The pipelined data received after the request that is being served. Reading pauses while this is not empty. */
     private final Deque<HttpObject> waiting = new ArrayDeque<>(2);
 
     private @Nullable Exchange exchange;
 
-    /** Whether a request has begun and not ended. */
+    /** Whether a request has been partly received. */
     private boolean receiving;
 
-    /** Whether no further request is served. */
+    /** Whether the connection is closing, so that no further request is served. */
     private boolean closing;
 
-    /** For how long it has been idle, has lingered, or has had a request waiting. */
+    /**
+     * The number of ticks for which the connection has been idle, has been discarding a refused request, or has had a
+     * request waiting.
+     */
     private int ticks;
 
     Http1Connection(Gateway gateway, Connection connection) {
@@ -169,7 +181,7 @@ final class Http1Connection extends ChannelDuplexHandler {
         var unused = context.close();
     }
 
-    /** The server closes. A response that is under way still gets its end. */
+    /** Closes the connection when the server shuts down. A response in progress is completed first. */
     @Override
     public void close(ChannelHandlerContext context, ChannelPromise promise) {
         closing = true;
@@ -179,7 +191,10 @@ final class Http1Connection extends ChannelDuplexHandler {
         }
     }
 
-    /** Only gRPC writes from further back: it has set up the connection's TLS, and gives up waiting for HTTP/2. */
+    /**
+     * Discards writes from later handlers. Only gRPC writes from there, when it has set up TLS and gives up waiting for
+     * HTTP/2.
+     */
     @Override
     public void write(ChannelHandlerContext context, Object command, ChannelPromise promise) {
         promise.trySuccess();
@@ -217,7 +232,8 @@ final class Http1Connection extends ChannelDuplexHandler {
             if (!last) {
                 return context.writeAndFlush(new DefaultHttpContent(content));
             }
-            // The write may be done at once, and the next request must not begin within this one.
+            // End the exchange in a separate task. The write may complete immediately, and the next request must not
+            // start inside this one.
             return context.writeAndFlush(new DefaultLastHttpContent(content))
                     .addListener(written -> context.executor().execute(() -> {
                         closing |= !written.isSuccess();
@@ -235,7 +251,8 @@ final class Http1Connection extends ChannelDuplexHandler {
 
         @Override
         public void reset() {
-            // From the front, because TLS would first wait for the client to take its farewell.
+            // Close from the front of the pipeline, because the TLS handler would first wait for the client to read its
+            // closing alert.
             var unused = context.pipeline().firstContext().close();
         }
     }

@@ -22,11 +22,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the requests that are not gRPC's out of a connection of HTTP/2. With TLS, curl and Prometheus offer both versions of HTTP,
- * as some clients of gRPC do, so all of them get HTTP/2. Confined to the connection's event loop.
+ * Intercepts the non-gRPC requests on an HTTP/2 connection. With TLS, curl and Prometheus offer both HTTP versions, as
+ * some gRPC clients do, so all of them get HTTP/2. Confined to the connection's event loop.
  */
 final class Http2Requests extends Http2FrameListenerDecorator {
-    /** Refused requests have no place among the calls, and their clients may not take the refusal. */
+    /**
+     * The maximum number of open streams. It is needed because refused requests do not count as calls, and their
+     * clients may never read the error.
+     */
     private static final int MAX_STREAMS = 1024;
 
     private static final long LINGER_SECONDS = 5;
@@ -91,7 +94,10 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         }
     }
 
-    /** gRPC also gets what is no request at all, such as the trailers of its calls. */
+    /**
+     * Checks whether a headers frame belongs to gRPC. That includes frames that do not start a request, such as
+     * trailers.
+     */
     private static boolean isForGrpc(Http2Headers headers) {
         return headers.method() == null
                 || headers.path() == null
@@ -163,7 +169,10 @@ final class Http2Requests extends Http2FrameListenerDecorator {
             return written;
         }
 
-        /** A client that is still sending is told to stop, but not at once: curl would drop the response. */
+        /**
+         * Ends the exchange, and tells a client that is still sending to stop after a delay. An immediate reset would
+         * make curl drop the response.
+         */
         private void linger() {
             exchange.onClosed();
             if (stream.state() != Http2Stream.State.CLOSED) {
@@ -192,7 +201,8 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         private void end(Http2Error error) {
             if (stream.state() != Http2Stream.State.CLOSED) {
                 var unused = handler.resetStream(context, stream.id(), error.code(), context.newPromise());
-                // Netty would keep the queued responses until the socket has taken the reset.
+                // Close the stream now, or Netty would keep the queued responses until the reset is written to the
+                // socket.
                 handler.closeStream(stream, context.newSucceededFuture());
                 handler.flush(context);
             }

@@ -5,20 +5,22 @@ import io.netty.channel.ChannelFuture;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
 
-/** The way back for one response, in HTTP/1.1 or HTTP/2. Whatever ends it, the link then calls {@link Exchange#onClosed}. */
+/**
+ * Sends one response over HTTP/1.1 or HTTP/2. However the response ends, the link then calls {@link Exchange#onClosed}.
+ */
 interface Link {
-    /** Tells a client that has asked that it may send its body. */
+    /** Sends {@code 100 Continue} to a client that is waiting to send its body. */
     void sendContinue();
 
-    /** Begins the response. Without a {@code Content-Length} it is a stream. */
+    /** Sends the response's status and headers. A response without a {@code Content-Length} is streamed. */
     void sendHead(HttpResponseStatus status, HttpHeaders headers);
 
-    /** Sends and releases a piece of the body. In a stream of HTTP/1.1, it is one chunk. */
+    /** Sends part of the body, and releases its buffer. In a streamed HTTP/1.1 response, each part is one chunk. */
     ChannelFuture send(ByteBuf content, boolean last);
 
-    /** A number that stays the same while the client takes nothing, and nothing more is sent. */
+    /** Returns a progress counter, which stays constant while the client reads nothing and nothing more is sent. */
     long progress();
 
-    /** Ends the exchange at once, and drops what is queued for it. */
+    /** Ends the exchange immediately, and discards its queued data. */
     void reset();
 }

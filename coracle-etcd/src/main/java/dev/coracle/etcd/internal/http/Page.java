@@ -10,16 +10,19 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Objects;
 
-/** A response that is no message of etcd's API: an error, a probe's answer or the metrics. */
+/** An HTTP response that is not a message of etcd's API: an error, a health probe's result or the metrics. */
 record Page(HttpResponseStatus status, String contentType, String text) implements Response {
     static final String JSON = "application/json";
 
-    /** An error with the HTTP status that etcd gives its code. */
+    /** Returns an error response with the HTTP status that etcd uses for the failure's gRPC code. */
     static Page error(Status failure) {
         return error(httpStatus(failure), failure);
     }
 
-    /** Clients that were written for etcd 3.5 read {@code error}, and later ones {@code message}. */
+    /**
+     * Returns an error response with the given HTTP status. It has both an {@code error} field for etcd 3.5 clients and
+     * a {@code message} field for later ones.
+     */
     static Page error(HttpResponseStatus status, Status failure) {
         JsonObject error = fields(failure);
         error.add("error", error.get("message"));

@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pages that probes and scrapers read, in etcd's words. A full store fails none of them: it still reads, renews and deletes,
- * and all members are full together.
+ * Serves the health probes and metrics in etcd's format. A full store does not fail any probe: it still serves reads,
+ * renewals and deletions, and all members become full at the same time.
  */
 public final class Probes {
     private static final String TEXT = "text/plain; charset=utf-8";
@@ -34,13 +34,18 @@ public final class Probes {
     private final Backend backend;
     private final @Nullable Supplier<String> metrics;
 
-    /** @param metrics returns Prometheus's text format, and may take its time; null for two gauges about the leader */
+    /**
+     * Creates the probes for a store member.
+     *
+     * @param metrics supplies metrics in Prometheus's text format, and may be slow; null to report only two gauges
+     *     about the leader
+     */
     public Probes(Backend backend, @Nullable Supplier<String> metrics) {
         this.backend = backend;
         this.metrics = metrics;
     }
 
-    /** What makes the page at a path, or null if there is none. */
+    /** Returns the handler for a path, or null if there is none. */
     @Nullable
     Supplier<CompletableFuture<Response>> find(String path, Map<String, List<String>> query) {
         return switch (path) {
@@ -78,7 +83,7 @@ public final class Probes {
             StringBuilder lines = new StringBuilder();
             boolean passed = true;
             for (String name : names) {
-                // A member that answers can read its own state.
+                // The remaining checks always pass, because a member that responds can read its own state.
                 String failure = switch (name) {
                     case LINEARIZABLE -> read;
                     case NON_LEARNER -> isLearner() ? "not supported for learner" : PASSED;
@@ -91,7 +96,7 @@ public final class Probes {
         });
     }
 
-    /** Why a linearizable read fails, or {@link #PASSED}. */
+    /** Tries a linearizable read, and completes with the reason for its failure or with {@link #PASSED}. */
     private CompletableFuture<String> read() {
         return knowsLeader()
                 ? backend.latestState()

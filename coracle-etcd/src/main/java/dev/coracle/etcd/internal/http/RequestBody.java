@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the body of a request, and then yields its messages. Only a stream may have several. */
 final class RequestBody {
-    /** The largest message in base64, with room for the JSON around it. */
+    /** The maximum size of a body: the largest message in Base64, plus the surrounding JSON. */
     static final int MAX_BYTES = Limits.MAX_MESSAGE_BYTES / 2 * 3;
 
     private static final byte[] NONE = {};
@@ -31,7 +31,7 @@ final class RequestBody {
         this.streamed = streamed;
     }
 
-    /** Adds a piece, or returns false if the body would be too large. */
+    /** Appends a chunk to the body, or returns false if the body would be too large. */
     boolean maybeAdd(ByteBuf piece) {
         int count = piece.readableBytes();
         if (count > MAX_BYTES - length) {

@@ -8,9 +8,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** What a path of the JSON gateway stands for: a method of gRPC by its full name, and its messages. */
+/** The target of a path in the JSON gateway: a gRPC method's full name, and its request and response types. */
 record Route(String method, Message request, Message response) {
-    /** Clients that were written for etcd 3.3 and before use the longer prefixes. */
+    /**
+     * The pattern of a gateway path. Clients written for etcd 3.3 and earlier use the {@code v3beta} and
+     * {@code v3alpha} prefixes.
+     */
     private static final Pattern PATH = Pattern.compile("/v3(?:beta|alpha)?/(.*)");
 
     private static final Map<String, Route> BY_PATH = new HashMap<>();
@@ -71,7 +74,7 @@ record Route(String method, Message request, Message response) {
         }
     }
 
-    /** A method that is known only so that its refusal can name the alternative. */
+    /** Returns a route to an unimplemented method, which exists only so that the error can name an alternative. */
     private static Route unserved(String method) {
         return new Route(method, Messages.EMPTY, Messages.EMPTY);
     }

@@ -1,4 +1,4 @@
-/** What the port serves beside gRPC: etcd's JSON gateway, its probes and its metrics. */
+/** The HTTP endpoints on the gRPC port: etcd's JSON gateway, health probes and metrics. */
 @NullMarked
 package dev.coracle.etcd.internal.http;
 

@@ -18,11 +18,11 @@ import java.util.Base64;
 import java.util.BitSet;
 
 /**
- * Turns the JSON objects in a body that nobody vouches for into the bytes that a client of gRPC would have sent. As in etcd,
- * unknown fields and {@code null} are ignored, numbers may be texts, and enums may be numbers.
+ * Translates the JSON objects in an untrusted request body into the protobuf bytes that a gRPC client would have sent.
+ * As in etcd, unknown fields and {@code null} are ignored, numbers may be strings, and enums may be numbers.
  */
 public final class JsonRequests {
-    /** Each nested transaction takes three levels. */
+    /** The maximum JSON nesting depth. Each nested transaction uses three levels. */
     private static final int MAX_DEPTH = 120;
 
     private static final int MAX_NUMBER_CHARS = 40;
@@ -61,7 +61,7 @@ public final class JsonRequests {
         try {
             return message(new JsonReader(new Source()), type, 0).toByteArray();
         } catch (IOException e) {
-            // Gson's own words advise the programmer who calls it.
+            // Replace Gson's message, which is addressed to programmers who call Gson.
             throw malformed("it is not valid JSON, before byte " + position);
         }
     }
@@ -142,7 +142,7 @@ public final class JsonRequests {
 
     private static byte[] base64(JsonReader in, Field field) throws IOException {
         expect(in, JsonToken.STRING, "a text in base64");
-        // The program base64 breaks its lines.
+        // Remove line breaks, which the base64 command inserts.
         String text = in.nextString().replace("\n", "").replace("\r", "");
         try {
             return (text.contains("-") || text.contains("_") ? Base64.getUrlDecoder() : Base64.getDecoder())
@@ -152,7 +152,9 @@ public final class JsonRequests {
         }
     }
 
-    /** Older versions of Gson would skip any depth, with memory for each level. */
+    /**
+     * Skips a JSON value, with a limit on its depth. Older Gson versions skip any depth, and use memory for each level.
+     */
     private static void skip(JsonReader in, int depth) throws IOException {
         checkDepth(depth);
         if (in.peek() == JsonToken.BEGIN_ARRAY) {
@@ -187,7 +189,8 @@ public final class JsonRequests {
 
     private static StatusRuntimeException malformed(String rule) {
         String cut = rule.length() > MAX_ERROR_CHARS ? rule.substring(0, MAX_ERROR_CHARS) + "..." : rule;
-        // The source has made a character of each byte. Only an escape gives a higher one.
+        // The reader mapped each byte to one character, so decode them as UTF-8. Only a JSON escape produces a
+        // character above 0xff.
         String shown = cut.chars().allMatch(c -> c <= 0xff)
                 ? new String(cut.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8)
                 : cut;
@@ -197,8 +200,8 @@ public final class JsonRequests {
     }
 
     /**
-     * Ends each read behind a closing brace, so that Gson takes nothing of the next object. It need not decode UTF-8, because
-     * every name and value that counts is ASCII.
+     * A reader that ends each read after a closing brace, so that Gson consumes nothing of the next object. It need not
+     * decode UTF-8, because all relevant names and values are ASCII.
      */
     private final class Source extends Reader {
         @Override

@@ -12,7 +12,10 @@ import java.io.OutputStreamWriter;
 import java.io.UncheckedIOException;
 import java.io.Writer;
 
-/** A response in JSON. It is translated twice, to count and to write, so that it takes no memory before it has room. */
+/**
+ * A response in JSON. It is translated twice, once to measure and once to write, so that it uses no memory until memory
+ * has been reserved for it.
+ */
 public final class JsonResponse implements Response {
     private static final int BUFFER_CHARS = 512;
 
@@ -22,10 +25,11 @@ public final class JsonResponse implements Response {
     private int size;
 
     /**
-     * Measures a response.
+     * Creates a JSON response and measures its size.
      *
-     * @param streamed whether it is a line of a stream, and so the field {@code result} of an object
-     * @throws io.grpc.StatusRuntimeException if it has more than {@code maxBytes}
+     * @param streamed whether the response is one line of a stream, and is therefore wrapped in an object's
+     *     {@code result} field
+     * @throws io.grpc.StatusRuntimeException if the response exceeds {@code maxBytes}
      */
     public JsonResponse(Response bytes, Message type, boolean streamed, int maxBytes) {
         this.bytes = bytes;

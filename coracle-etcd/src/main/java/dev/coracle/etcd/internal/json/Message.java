@@ -7,7 +7,10 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The names, numbers and types of a message's fields. {@link Messages} declares them all before any is used. */
+/**
+ * The schema of a protobuf message: its fields' names, numbers and types. {@link Messages} declares all schemas before
+ * any is used.
+ */
 public final class Message {
     private static final Pattern UNDERSCORE = Pattern.compile("_(.)");
 
@@ -21,7 +24,11 @@ public final class Message {
         MESSAGE
     }
 
-    /** @param constants the names of an enum's constants, from 0 on */
+    /**
+     * One field of a message.
+     *
+     * @param constants the names of an enum's constants, indexed by number
+     */
     record Field(
             int number,
             String name,
@@ -76,7 +83,10 @@ public final class Message {
         return byNumber.get(number);
     }
 
-    /** Finds {@code range_end} also as {@code rangeEnd}, as protobuf's mapping to JSON demands. */
+    /**
+     * Returns the field with a name, or null. Both {@code range_end} and {@code rangeEnd} match, as protobuf's JSON
+     * mapping requires.
+     */
     @Nullable
     Field field(String name) {
         return byName.get(name);

@@ -166,7 +166,7 @@ public final class Messages {
             response().with(2, "enabled", BOOL).with(3, "authRevision", UINT64);
 
     static {
-        // Transactions contain themselves.
+        // Add these fields last, because transactions are recursive.
         OPERATION.with(4, "request_txn", TXN);
         RESULT.with(4, "response_txn", TXN_RESPONSE);
     }

@@ -13,11 +13,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes JSON for the bytes of a response while they are produced, and holds one field at a time. It relies on how this server
- * encodes: only declared fields, no default values, and the elements of a list one after the other.
+ * Translates a response's protobuf bytes to JSON as they are written, buffering one field at a time. It relies on this
+ * server's encoding: only declared fields, no default values, and the elements of a repeated field in sequence.
  */
 final class Translator extends OutputStream {
-    /** A message that has begun, and ends at a position. */
+    /** A message that is being translated, with the byte position at which it ends. */
     private static final class Level {
         final Message type;
         final long end;
@@ -38,10 +38,10 @@ final class Translator extends OutputStream {
     private long varint;
     private int shift;
 
-    /** The field whose number or length comes next; null while a tag does. */
+    /** The field whose value or length is read next, or null if a tag is read next. */
     private @Nullable Field field;
 
-    /** The bytes of {@link #field}, while they come. */
+    /** The buffer for the content of {@link #field} while it is being received. */
     private byte @Nullable [] content;
 
     private int filled;

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The ports of one server. They share the event loops, on which all calls run, and the limits. */
+/** The client ports of one server. They share the server's limits and the event loops on which all calls run. */
 public final class ClientPorts {
     private static final Logger LOG = LoggerFactory.getLogger(ClientPorts.class);
 
@@ -46,15 +46,18 @@ public final class ClientPorts {
     private static final long CLOSE_MILLIS = 1_000;
 
     /**
-     * How much of a connection is read before the others get their turn. These bytes can begin 200 calls or cancel 600, and another
-     * client's renewal waits for two or three turns.
+     * The number of bytes read from one connection before other connections are served. That many bytes can start 200
+     * calls or cancel 600, and another client's lease renewal waits for two or three such reads.
      */
     private static final int MAX_READ_BYTES = 8 << 10;
 
-    /** Silent connections are pinged, so that those of dead clients give their places back. */
+    /** The interval after which idle connections are pinged, so that dead clients release their slots. */
     private static final long PING_SECONDS = 60;
 
-    /** etcd's clients may ping every 5 s. Half of that allows for the inaccuracy of their timers. */
+    /**
+     * The shortest ping interval allowed. etcd's clients may ping every 5 s; half of that allows for the inaccuracy of
+     * their timers.
+     */
     private static final long PERMITTED_PING_MILLIS = 2_500;
 
     private final Limits limits;
@@ -73,7 +76,7 @@ public final class ClientPorts {
         http1 = new DefaultChannelGroup(loops.next());
     }
 
-    /** Runs a short task now and then periodically, until the ports close, whatever it throws. */
+    /** Runs a short task immediately and then periodically until the ports close, even if the task throws. */
     public void repeat(Runnable task, Duration period) {
         var unused = loops.scheduleWithFixedDelay(() -> runLogging(task), 0, period.toNanos(), TimeUnit.NANOSECONDS);
     }
@@ -85,7 +88,8 @@ public final class ClientPorts {
             try {
                 LOG.error("a periodic task of etcd's API failed, and will run again", e);
             } catch (Error ignored) {
-                // There is no memory for the log either. Netty would never run a task again that has thrown.
+                // Logging ran out of memory too. Swallow the error, because Netty never reruns a periodic task that has
+                // thrown.
             }
         }
     }
@@ -104,7 +108,7 @@ public final class ClientPorts {
                 .directExecutor()
                 .fallbackHandlerRegistry(methods)
                 .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)
-                // Twice the limits, so that a client is refused rather than left to queue its calls.
+                // Allow twice the server's limits, so that a client gets a refusal instead of queuing its calls.
                 .maxConcurrentCallsPerConnection(2 * (limits.calls() + limits.streams()))
                 .flowControlWindow(WINDOW_BYTES)
                 .handshakeTimeout(Protocols.HANDSHAKE_SECONDS, TimeUnit.SECONDS)
@@ -121,10 +125,12 @@ public final class ClientPorts {
         }
     }
 
-    /** Closes the ports, has the open calls ended, and gives clients a moment to hear of it. */
+    /**
+     * Closes the ports, runs {@code endCalls} to end the open calls, and waits briefly so that clients are notified.
+     */
     public void close(Runnable endCalls) {
         servers.forEach(Server::shutdown);
-        // A second call finds the event loops gone.
+        // If this method is called a second time, the event loops are already shut down.
         ChannelGroupFuture answered = loops.isShuttingDown() ? null : http1.close();
         endCalls.run();
         if (answered != null) {
@@ -142,7 +148,7 @@ public final class ClientPorts {
         }
     }
 
-    /** A listening socket that counts its connections, and guards those with TLS. */
+    /** A listening socket that counts its connections, and adds a {@code TlsGuard} to encrypted ones. */
     private final class Acceptor extends NioServerSocketChannel {
         private final Protocols protocols;
         private final boolean encrypted;

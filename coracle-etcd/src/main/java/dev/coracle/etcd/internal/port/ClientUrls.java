@@ -12,7 +12,7 @@ public final class ClientUrls {
 
     private ClientUrls() {}
 
-    /** Reads the URLs of a setting, or throws an {@link IllegalArgumentException} that names it. */
+    /** Parses the URLs of a setting, or throws an {@link IllegalArgumentException} that names the setting. */
     public static List<URI> parse(String setting, List<String> texts) {
         if (texts.size() > MAX_URLS) {
             throw new IllegalArgumentException(setting + ": " + texts.size() + " URLs, must be at most " + MAX_URLS);
@@ -40,7 +40,10 @@ public final class ClientUrls {
         return "https".equals(url.getScheme());
     }
 
-    /** The address of a URL that {@link #parse} has accepted. {@link URI#getHost} is null for some of them. */
+    /**
+     * Returns the host and port of a URL that {@link #parse} has accepted. {@link URI#getHost} returns null for some
+     * such URLs.
+     */
     public static HostPort address(URI url) {
         return HostPort.ofUrl(url).orElseThrow();
     }
@@ -49,7 +52,10 @@ public final class ClientUrls {
         return URI.create(url.getScheme() + "://" + new HostPort(address(url).host(), port));
     }
 
-    /** A URL that others can use: one for all interfaces gets the host of the member's address. */
+    /**
+     * Returns a URL that clients can connect to, by replacing a wildcard host with the host of the member's Raft
+     * address.
+     */
     public static URI reachable(URI url, String raftAddress) {
         HostPort address = address(url);
         String host = HostPort.parse(raftAddress, "raftAddress").host();

@@ -22,11 +22,17 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Finds whether a connection that gRPC's server has accepted speaks HTTP/2 or HTTP/1.1, and sets it up for that. */
+/**
+ * Detects whether a connection accepted by the gRPC server uses HTTP/2 or HTTP/1.1, and configures its pipeline
+ * accordingly.
+ */
 final class Protocols {
     static final long HANDSHAKE_SECONDS = 10;
 
-    /** HTTP/1.1 has no pings, so TCP's must find a client that has died during a watch. In seconds. */
+    /**
+     * The TCP keepalive options, in seconds. HTTP/1.1 has no pings, so TCP must detect a client that dies during a
+     * watch.
+     */
     private static final Map<String, Integer> KEEP_ALIVE = Map.of("TCP_KEEPIDLE", 60, "TCP_KEEPINTERVAL", 5);
 
     private static final String HTTP2_PREFACE = "PRI";
@@ -34,18 +40,25 @@ final class Protocols {
     private final Gateway gateway;
     private final ChannelGroup http1;
 
-    /** @param http1 gets the connections of HTTP/1.1, which gRPC does not close */
+    /**
+     * Creates a protocol detector.
+     *
+     * @param http1 collects the HTTP/1.1 connections, which gRPC does not close
+     */
     Protocols(Gateway gateway, ChannelGroup http1) {
         this.gateway = gateway;
         this.http1 = http1;
     }
 
-    /** The first handler of a connection. A {@link TlsGuard#installer} must follow it if the connection is encrypted. */
+    /**
+     * Returns the first handler for a connection. A {@link TlsGuard#installer} must follow it if the connection is
+     * encrypted.
+     */
     ChannelHandler detector(boolean encrypted) {
         return encrypted ? new BeforeTls() : new ByFirstBytes();
     }
 
-    /** Replaces a handler, and all behind it, by those of HTTP/1.1. */
+    /** Replaces a handler, and all handlers after it, with the HTTP/1.1 handlers. */
     private void switchToHttp1(ChannelHandlerContext context) {
         ChannelPipeline pipeline = context.pipeline();
         while (!context.equals(pipeline.lastContext())) {
@@ -57,7 +70,10 @@ final class Protocols {
         pipeline.remove(context.handler());
     }
 
-    /** The options are found by name, because not every system has them, and not every runtime their module. */
+    /**
+     * Enables TCP keepalive. The options are looked up by name, because some operating systems lack them, and some Java
+     * runtimes lack their module.
+     */
     @SuppressWarnings("unchecked") // Both are integers.
     private static void keepAlive(ChannelConfig config) {
         config.setOption(ChannelOption.SO_KEEPALIVE, true);
@@ -69,7 +85,10 @@ final class Protocols {
         }
     }
 
-    /** Holds gRPC back until the client has spoken, because it would greet every client with frames of HTTP/2. */
+    /**
+     * Detects the protocol from the client's first bytes. It delays gRPC until then, because gRPC would send HTTP/2
+     * frames to every client.
+     */
     private final class ByFirstBytes extends ByteToMessageDecoder {
         private @Nullable ChannelHandler grpc;
         private @Nullable Future<?> timeout;
@@ -111,23 +130,30 @@ final class Protocols {
         }
     }
 
-    /** Waits until gRPC has added its handler for TLS, and that has got its guard. */
+    /**
+     * Waits until gRPC has added its TLS handler and the {@code TlsGuard} is installed, and then sets up protocol
+     * detection.
+     */
     private final class BeforeTls extends ChannelInboundHandlerAdapter {
         @Override
         public void channelActive(ChannelHandlerContext context) {
             context.fireChannelActive();
             ChannelHandlerContext guard = context.pipeline().context(TlsGuard.class);
             if (guard == null) {
-                // The credentials are not those of TLS.
+                // The credentials do not use TLS.
                 context.pipeline().replace(this, null, new Admission());
             } else {
-                // One read may have both the end of the handshake and the first frames.
+                // Insert the handler directly after TLS, because one read may contain both the end of the handshake and
+                // the first frames.
                 context.pipeline().addAfter(guard.name(), null, new Admission()).remove(this);
             }
         }
     }
 
-    /** Passes gRPC's handler of a connection to the gateway, just before it gets its first bytes, unless TLS rules HTTP/2 out. */
+    /**
+     * Registers a connection's HTTP/2 handler with the gateway just before its first bytes arrive, unless the TLS
+     * negotiation has ruled out HTTP/2.
+     */
     private final class Admission extends ChannelInboundHandlerAdapter {
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) {

@@ -13,7 +13,7 @@ public final class Advertiser {
     private final Backend backend;
     private volatile List<String> urls = List.of();
 
-    /** Confined to the thread that ticks. */
+    /** The latest attempt to publish the URLs. Confined to the thread that calls {@link #tick}. */
     private CompletableFuture<?> attempt = CompletableFuture.completedFuture(true);
 
     public Advertiser(Backend backend) {
@@ -25,7 +25,10 @@ public final class Advertiser {
         urls = value.stream().map(URI::toString).toList();
     }
 
-    /** Publishes the URLs unless the state has them. It may lose them again, through a member that does not know this one yet. */
+    /**
+     * Publishes the URLs unless the replicated state already has them. This is repeated because a member that does not
+     * know this member yet may remove them.
+     */
     public void tick() {
         long id = backend.raft().id();
         String text = String.join(",", urls);

@@ -6,7 +6,10 @@ import dev.coracle.etcd.internal.call.Methods;
 import dev.coracle.etcd.internal.wire.Responses;
 import java.util.concurrent.CompletableFuture;
 
-/** The service {@code Auth}, as far as an etcd without authentication needs it. Clients that have a password then go on. */
+/**
+ * Implements etcd's {@code Auth} service as an etcd without authentication does, so that clients configured with a
+ * password still work.
+ */
 public final class AuthService {
     private static final String NAME = "etcdserverpb.Auth/";
 

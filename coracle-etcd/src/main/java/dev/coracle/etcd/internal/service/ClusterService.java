@@ -15,7 +15,7 @@ import dev.coracle.store.StoreStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** The services {@code Cluster} and {@code Maintenance}, without the changes of members. */
+/** Implements etcd's {@code Cluster} and {@code Maintenance} services, except for membership changes. */
 public final class ClusterService {
     private static final String MAINTENANCE = "etcdserverpb.Maintenance/";
     private static final long LIST_ALARMS = 0;
@@ -34,11 +34,11 @@ public final class ClusterService {
                 "etcdserverpb.Cluster/MemberList", Parsers.number("MemberListRequest", "linearizable"), this::members);
         methods.unary(MAINTENANCE + "Status", bytes -> bytes, (unused, call) -> status());
         methods.unary(MAINTENANCE + "Alarm", Parsers.number("AlarmRequest", "action"), this::alarms);
-        // Nothing is ever fragmented.
+        // Defragment does nothing, because the store is never fragmented.
         methods.unary(MAINTENANCE + "Defragment", bytes -> bytes, (unused, call) -> headerOnly());
     }
 
-    /** Lets every client choose the leader. */
+    /** Registers the {@code MoveLeader} method, which lets any client transfer leadership. */
     public void addMoveLeaderTo(Methods methods) {
         methods.unary(MAINTENANCE + "MoveLeader", Parsers.number("MoveLeaderRequest", "targetID"), this::moveLeader);
     }
@@ -72,11 +72,13 @@ public final class ClusterService {
     }
 
     /**
-     * The only alarm is {@code NOSPACE}. It lasts exactly as long as growth is refused, so there is nothing to disarm.
+     * Lists or disarms alarms. The only alarm is {@code NOSPACE}, which is active exactly while the store refuses to
+     * grow, so disarming does nothing.
      *
-     * <p>A full store still reads, renews and deletes, and all members are full together, so a probe must not take them out of
-     * service. {@code etcdctl endpoint health} reads the key {@code health} and then fails on any alarm, so it is shown none. For
-     * the same reason the alarm is not among the errors of the status.
+     * <p>A full store still serves reads, renewals and deletions, and all members become full together, so a probe must
+     * not take them out of service. {@code etcdctl endpoint health} reads the key {@code health} and then fails on any
+     * alarm, so no alarm is reported after that read. For the same reason, the status response does not list the alarm
+     * as an error.
      */
     private CompletableFuture<Response> alarms(long action, Call call) {
         if (action != LIST_ALARMS && action != DISARM) {

@@ -24,30 +24,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call that queues for a lock or an election. Its key is {@code name/<lease in hex>}, so calls with the same lease share
- * one place. If the call is canceled or fails while it waits, the key is removed.
+ * One call that waits in the queue of a lock or an election. Its key is {@code name/<lease in hex>}, so calls with the
+ * same lease share one queue position. If the call is canceled or fails while it waits, the key is removed.
  *
- * <p>A removal can be late, for example if its member was cut off. By then the client may have repeated the call elsewhere, and
- * hold the lock. Unlike in etcd, a call that finds the key therefore writes it again, and a removal takes only what its own call
- * has written.
+ * <p>A removal can be delayed, for example by a network partition. By then the client may have retried on another
+ * member, and hold the lock. So unlike in etcd, a call that finds an existing key rewrites it, and a removal deletes
+ * only the version that its own call wrote.
  */
 final class Contender {
-    /** The lease that etcd grants to a caller without one. Nobody renews it. */
+    /** The TTL of the lease that etcd grants to a caller without one. That lease is never renewed. */
     private static final long DEFAULT_TTL_MILLIS = 60_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Contender.class);
 
     /**
-     * The first place of a queue.
+     * The result of reaching the head of a queue.
      *
-     * @param revision a revision at which the key was the first
+     * @param revision a revision at which the key was first in the queue
      */
     record Won(Parsers.LeaderKey place, long revision) {}
 
     /**
-     * The key of a call.
+     * A call's key in the queue.
      *
-     * @param revision that of the transaction which has created or found it
+     * @param revision the revision of the transaction that created or found the key
      */
     private record Enqueued(Parsers.LeaderKey place, long revision, boolean created) {}
 
@@ -60,10 +60,13 @@ final class Contender {
     private final Span queue;
     private final CompletableFuture<Won> won = new CompletableFuture<>();
 
-    /** What ends the waits for the call's own key and for the one before it. Confined to the call's event loop. */
+    /**
+     * The actions that cancel the waits on this call's own key and on its predecessor's key. Confined to the call's
+     * event loop.
+     */
     private final List<Runnable> waits = new ArrayList<>(2);
 
-    /** With {@code setsValue}, a key that exists already gets the request's value. */
+    /** Creates a contender. If {@code setsValue} is true, an existing key is updated with the request's value. */
     Contender(
             Backend backend,
             Winners winners,
@@ -88,7 +91,8 @@ final class Contender {
         call.whenEnded(() -> {
             endWaits();
             won.completeExceptionally(canceled());
-            // After a shutdown the client may go on waiting at another member, as it would after a crash.
+            // Keep the key during a shutdown, because the client may continue waiting on another member, as it would
+            // after a crash.
             if (won.isCompletedExceptionally() && !backend.isClosing()) {
                 backend.requests().scheduler().whenDone(enqueued, () -> {
                     if (!enqueued.isCompletedExceptionally()) {
@@ -117,7 +121,7 @@ final class Contender {
     }
 
     private CompletableFuture<Enqueued> enqueue(long lease) {
-        // Go prints a negative id with its sign.
+        // Format a negative lease ID with a minus sign, as etcd's Go code does.
         ByteString key = queue.key().concat(ByteString.copyFromUtf8(Long.toString(lease, 16)));
         Span own = Span.of(key);
         Op.Put put = Op.put(key, request.value()).withLease(lease);
@@ -134,7 +138,10 @@ final class Contender {
                 });
     }
 
-    /** Writes a key that exists. If a call has won with it, no removal is due, and only a new value is written. */
+    /**
+     * Returns the operation that takes over an existing key. If a call has already won with the key, no removal is
+     * pending, so the key is written only to change its value.
+     */
     private Op takeOver(Op.Put put) {
         Op.Put again = setsValue ? put : new Op.Put(put.key(), ByteString.EMPTY, 0, 0, true, true, false);
         KeyValue known = backend.localState().keys().get(put.key());
@@ -147,9 +154,11 @@ final class Contender {
     }
 
     /**
-     * Wins, fails, or waits for a change of the own key or of the one before it. So a handover wakes one waiter.
+     * Checks this call's queue position, and then wins, fails, or waits for a change of its own key or its
+     * predecessor's. A handover therefore wakes only one waiter.
      *
-     * @param fresh whether the key has just been written, which proves that this member's state is recent if it has that write
+     * @param fresh whether the key was just written; if this member has applied that write, its state is known to be
+     *     recent
      */
     private void look(Enqueued own, boolean fresh) {
         endWaits();
@@ -159,7 +168,7 @@ final class Contender {
         Parsers.LeaderKey place = own.place();
         State state = backend.feed().state();
         if (state.revision() < own.revision()) {
-            // This member has not applied the write yet, so an absent key is not gone.
+            // This member has not applied the write yet, so a missing key does not mean that it was deleted.
             waitFor(own, state, List.of(Span.all()));
             return;
         }
@@ -171,14 +180,14 @@ final class Contender {
         } else if (fresh) {
             decide(place, state);
         } else {
-            // This member's state may lag behind the end of the lease.
+            // Decide on the latest state, because this member may not have applied the lease's expiry yet.
             call.whenDone(backend.repeating(backend::latestState), latest -> decide(place, latest));
         }
     }
 
     private void waitFor(Enqueued own, State seen, List<Span> spans) {
         Runnable wake = () -> {
-            // Both waits may end in one revision. The second wake-up is void if the first has led to no new wait.
+            // Both waits may end in the same revision. Ignore the second wake-up if the first did not start a new wait.
             if (!waits.isEmpty()) {
                 look(own, false);
             }
@@ -204,7 +213,7 @@ final class Contender {
         return entry != null && entry.createRevision() == place.createRevision();
     }
 
-    /** Ends the wait of a key that has no older one before it, unless it is gone. */
+    /** Completes the call for a key that has no predecessor: it wins if the key still exists, and fails otherwise. */
     private void decide(Parsers.LeaderKey place, State state) {
         if (!hasKey(state, place)) {
             won.completeExceptionally(Errors.SESSION_EXPIRED.asRuntimeException());
@@ -214,7 +223,7 @@ final class Contender {
         }
     }
 
-    /** Removes the key of a call that has been given up, unless a later call has taken it over. */
+    /** Returns the transaction that removes an abandoned call's key, unless a later call has taken the key over. */
     private Op.Txn removal(Enqueued enqueued) {
         Parsers.LeaderKey place = enqueued.place();
         Span own = Span.of(place.key());
@@ -224,12 +233,16 @@ final class Contender {
                 Compare.Relation.GREATER,
                 place.createRevision() - 1,
                 ByteString.EMPTY);
-        // If the call has found the key, the client may know from an earlier one that it holds the lock.
+        // If the key already existed, keep it while it is first in the queue: an earlier call may have told the client
+        // that it holds the lock.
         return Op.when(Compare.modRevision(own, enqueued.revision()))
                 .then(enqueued.created() ? Op.delete(own) : Op.when(first).otherwise(Op.delete(own)));
     }
 
-    /** Repeats a removal until it is confirmed: calls are mostly given up while the cluster cannot write. */
+    /**
+     * Retries the removal of a key until it is confirmed. Retries matter because calls are mostly abandoned while the
+     * cluster cannot write.
+     */
     private void withdraw(Enqueued own) {
         CompletableFuture<Reply> removed =
                 writes.run(request.name(), () -> backend.once(new Request.Write(removal(own))));

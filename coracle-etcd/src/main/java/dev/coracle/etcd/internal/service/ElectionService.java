@@ -14,7 +14,7 @@ import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import java.util.concurrent.CompletableFuture;
 
-/** The service {@code Election}. */
+/** Implements etcd's {@code Election} service. */
 public final class ElectionService {
     static final Parser<ByteString> ELECTION_NAME = Parsers.bytes("LeaderRequest", "name");
 

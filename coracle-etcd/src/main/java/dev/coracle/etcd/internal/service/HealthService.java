@@ -12,8 +12,8 @@ import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * gRPC's health service. As in etcd, it knows only the empty name, and that is serving while the port is open: a member without a
- * leader still answers serializable reads, and restarting it would not help.
+ * Implements gRPC's health service. As in etcd, only the empty service name is known, and it reports SERVING while the
+ * port is open. A member without a leader still serves serializable reads, and restarting it would not help.
  */
 public final class HealthService {
     private static final String NAME = "grpc.health.v1.Health/";

@@ -15,12 +15,18 @@ import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A stream of renewals. Several are under way at once, and they are answered in order. */
+/**
+ * Handles a stream of lease renewals. Several renewals may be in progress concurrently, and their responses are sent in
+ * order.
+ */
 final class KeepAliveStream implements StreamHandler {
     private static final Parser<Long> LEASE_ID = Parsers.number("LeaseKeepAliveRequest", "ID");
     private static final int MAX_UNANSWERED = 128;
 
-    /** While a server has this many renewals under way, each stream gets only one. The store sets them no limit. */
+    /**
+     * While the server has this many renewals in progress, each stream may have only one. The store itself does not
+     * limit renewals.
+     */
     private static final int MAX_UNDER_WAY = 4096;
 
     private final Backend backend;
@@ -30,7 +36,7 @@ final class KeepAliveStream implements StreamHandler {
     private boolean expectsRequest = true;
     private boolean halfClosed;
 
-    /** All streams share {@code underWay}, the count of their renewals that the store has not answered. */
+    /** Creates a handler. All streams share {@code underWay}, the number of renewals that are waiting for the store. */
     KeepAliveStream(Backend backend, Call call, AtomicInteger underWay) {
         this.backend = backend;
         this.call = call;
@@ -41,7 +47,8 @@ final class KeepAliveStream implements StreamHandler {
     public void onRequest(byte[] request) throws CodecException {
         long id = LEASE_ID.parse(request);
         underWay.incrementAndGet();
-        // An election must not end the stream: clients would pause all their renewals before they open another.
+        // Retry during an election instead of ending the stream, because clients would pause all their renewals before
+        // opening a new stream.
         CompletableFuture<Response> answer = backend.repeating(() -> renew(id))
                 .whenComplete((reply, failure) -> underWay.decrementAndGet())
                 .thenApply(this::renewed)
@@ -60,7 +67,8 @@ final class KeepAliveStream implements StreamHandler {
 
     private Response renewed(Reply reply) {
         Reply.OfLease renewed = (Reply.OfLease) reply;
-        // Java's leases may be shorter than a second, and 0 would mean that the lease has ended.
+        // Report at least one second. Leases granted through the Java API may be shorter, and 0 would mean that the
+        // lease has expired.
         long ttlSeconds = Math.max(1, renewed.lease().ttl().toSeconds());
         return backend.header(renewed.revision())
                 .with(Responses.lease(renewed.lease().id(), ttlSeconds));

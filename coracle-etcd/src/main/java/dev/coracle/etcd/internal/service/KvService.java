@@ -21,19 +21,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The service {@code KV}. */
+/** Implements etcd's {@code KV} service. */
 public final class KvService {
     private static final String NAME = "etcdserverpb.KV/";
 
     private static final int SHORT_READ_KEYS = 256;
 
-    /** What {@code etcdctl endpoint health} reads. */
+    /** The read that {@code etcdctl endpoint health} performs. */
     private static final Op.Txn PROBE = Op.all(Op.get(Span.of("health")));
 
     private final Backend backend;
     private final long maxReadBytes;
 
-    /** @param maxReadBytes the limit on the result of a read; a transaction could read the whole store 128 times */
+    /**
+     * Creates the service.
+     *
+     * @param maxReadBytes the maximum size of a read's result; without it, a transaction could read the whole store 128
+     *     times
+     */
     public KvService(Backend backend, long maxReadBytes) {
         this.backend = backend;
         this.maxReadBytes = maxReadBytes;
@@ -77,7 +82,10 @@ public final class KvService {
                         () -> read.apply(state), isShort(txn, state) ? call : backend.readers()));
     }
 
-    /** Sessions keep results, and long lists of entries would crowd out the sessions of others. */
+    /**
+     * Checks whether an operation may return many entries. Sessions cache their results, and large results would evict
+     * other clients' sessions.
+     */
     private static boolean mayReturnMany(Op op) {
         if (op instanceof Op.Txn txn) {
             return Stream.concat(txn.success().stream(), txn.failure().stream()).anyMatch(KvService::mayReturnMany);
@@ -89,7 +97,10 @@ public final class KvService {
                 && !delete.span().isSingle();
     }
 
-    /** A short read, such as that of a lock's queue by a client's own mutex, does not wait behind long ones. */
+    /**
+     * Checks whether a read is short enough not to queue behind long reads. An example is a client-side mutex reading
+     * its lock's queue.
+     */
     private static boolean isShort(Op.Txn txn, State state) {
         return txn.conditions().isEmpty()
                 && txn.success().size() == 1

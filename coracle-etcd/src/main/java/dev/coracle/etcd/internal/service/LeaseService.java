@@ -19,11 +19,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
-/** The service {@code Lease}. */
+/** Implements etcd's {@code Lease} service. */
 public final class LeaseService {
     private static final String NAME = "etcdserverpb.Lease/";
 
-    /** etcd raises a shorter TTL to this one. */
+    /** The minimum TTL. As in etcd, a shorter TTL is raised to this value. */
     private static final long MIN_TTL_SECONDS = 2;
 
     private static final long UNKNOWN_LEASE_TTL = -1;
@@ -88,9 +88,9 @@ public final class LeaseService {
                         backend.readers());
     }
 
-    /** The ids of the leases, as etcd orders them. */
+    /** Returns the lease IDs sorted by remaining time, as etcd does. */
     private List<Long> byRemainingTime(State state) {
-        // The clock is read once for each, so that the order does not change during the sort.
+        // Compute each remaining time once, so that the order does not change during the sort.
         return state.leases().values().stream()
                 .map(lease -> Map.entry(lease.id(), backend.remaining(lease)))
                 .sorted(Map.Entry.comparingByValue())

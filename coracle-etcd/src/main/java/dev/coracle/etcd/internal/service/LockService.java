@@ -12,7 +12,7 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import java.util.concurrent.CompletableFuture;
 
-/** The service {@code Lock}. */
+/** Implements etcd's {@code Lock} service. */
 public final class LockService {
     private static final String NAME = "v3lockpb.Lock/";
 

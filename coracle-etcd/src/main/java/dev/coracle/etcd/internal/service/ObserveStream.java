@@ -14,15 +14,18 @@ import dev.coracle.store.internal.model.State;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Sends each leader of an election, and each value that it proclaims. An observer behind the history skips to the present. */
+/**
+ * Streams each leader of an election, and each value that the leader proclaims. An observer that falls behind the
+ * retained history skips to the current state.
+ */
 final class ObserveStream implements StreamHandler {
     private final Backend backend;
     private final Call call;
 
-    /** Null until the request has come, and this member has caught up. */
+    /** The election's key range. Null until the request has arrived and this member has caught up. */
     private @Nullable Span queue;
 
-    /** Null until the present leader has been reported. */
+    /** The position in the event history. Null until the current leader has been reported. */
     private @Nullable Cursor cursor;
 
     private @Nullable KeyValue leader;
@@ -75,12 +78,18 @@ final class ObserveStream implements StreamHandler {
         }
     }
 
-    /** Later keys queue behind the leader, so only its own events matter while there is one. */
+    /**
+     * Checks whether an event can affect the leader. While there is a leader, only events on its key matter, since
+     * later keys queue behind it.
+     */
     private boolean matters(Event event) {
         return leader == null || leader.key().equals(event.entry().key());
     }
 
-    /** Reports the leader of a revision if it is news. Returns false if that must wait until the call is ready. */
+    /**
+     * Reports the leader at a revision if it has changed. Returns false if the report must wait until the call is
+     * ready.
+     */
     private boolean maybeReport(Span span, History history, long revision) {
         KeyValue first = backend.feed().queues().first(history, revision, span);
         boolean reported = first == null

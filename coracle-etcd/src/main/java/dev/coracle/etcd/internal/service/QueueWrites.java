@@ -12,21 +12,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Paces the writes with which waiters join and leave queues. A crowd that comes or goes at once would otherwise use up the
- * member's limit on pending requests. The queues take turns, so a crowd at one lock delays no other. Thread-safe.
+ * Limits the concurrent writes with which waiters join and leave lock and election queues. Many waiters arriving or
+ * leaving together would otherwise exhaust the member's limit on pending requests. The queues are served round-robin,
+ * so a contended lock does not delay the others. Thread-safe.
  */
 final class QueueWrites {
     private static final int MAX_UNDER_WAY = 256;
 
     /**
-     * What starts each write, by the name of its queue; no deque is empty. There is at most one for each call, and for each key
-     * of a call that was given up. Guarded by this, like {@link #underWay}.
+     * The futures that start the waiting writes, by queue name; no deque is empty. There is at most one per call, and
+     * one per key of an abandoned call. This field and {@link #underWay} are guarded by this.
      */
     private final Map<ByteString, Deque<CompletableFuture<Boolean>>> waiting = new LinkedHashMap<>();
 
     private int underWay;
 
-    /** How often {@link #startWaiting} is due. Only the caller that raises it from 0 works, so that it does not recurse. */
+    /**
+     * The number of pending requests to run {@link #startWaiting}. Only the caller that raises it from 0 does the work,
+     * which prevents recursion.
+     */
     private final AtomicInteger rounds = new AtomicInteger();
 
     <T> CompletableFuture<T> run(ByteString name, Supplier<CompletableFuture<T>> write) {

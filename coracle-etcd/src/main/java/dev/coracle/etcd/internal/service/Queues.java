@@ -6,7 +6,10 @@ import dev.coracle.store.Compare;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 
-/** The keys of locks and elections. The oldest key below {@code name/} holds the lock, or leads. */
+/**
+ * Helpers for the keys that form the queues of locks and elections. The oldest key with the prefix {@code name/} holds
+ * the lock, or is the leader.
+ */
 final class Queues {
     private static final ByteString SLASH = ByteString.copyFromUtf8("/");
 
@@ -16,7 +19,7 @@ final class Queues {
         return Span.prefix(name.concat(SLASH));
     }
 
-    /** Begins a transaction that succeeds if the place still exists. */
+    /** Begins a transaction whose condition is that the given queue key still exists with the same create revision. */
     static Op.Txn ifPresent(Parsers.LeaderKey place) {
         return Op.when(Compare.createRevision(Span.of(place.key()), place.createRevision()));
     }

@@ -22,8 +22,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a range in chunks, as fast as the client takes them. It keeps no state between two chunks, so a slow client costs no
- * memory. As in etcd, the call fails if its revision is compacted meanwhile.
+ * Streams a key range in chunks, as fast as the client reads them. It retains no store state between chunks, so a slow
+ * client costs no memory. As in etcd, the call fails if its revision is compacted in the meantime.
  */
 final class RangeStream implements StreamHandler {
     private final Backend backend;
@@ -32,7 +32,10 @@ final class RangeStream implements StreamHandler {
     /** Reads a range as a single chunk. */
     private final Function<KvRequest, CompletableFuture<Response>> wholeRange;
 
-    /** The read of what has not been sent. Null until the request has come, and this member has caught up. */
+    /**
+     * The read operation for the part of the range that has not been sent. Null until the request has arrived and this
+     * member has caught up.
+     */
     private Op.@Nullable Get rest;
 
     private boolean requested;
@@ -58,7 +61,7 @@ final class RangeStream implements StreamHandler {
         } else if (!get.created().equals(Op.Get.Bounds.NONE) || !get.modified().equals(Op.Get.Bounds.NONE)) {
             call.close(Status.UNIMPLEMENTED.withDescription("RangeStream does not support revision filters"));
         } else if (!byKey) {
-            // Only the order of the keys can be continued in a next chunk.
+            // Send the range as a single chunk, because only key order can be continued across chunks.
             call.whenDone(
                     wholeRange.apply(request),
                     response -> call.close(
@@ -70,8 +73,7 @@ final class RangeStream implements StreamHandler {
             call.whenDone(request.serializable() ? backend.startedState() : backend.latestState(), state -> {
                 headerRevision = state.revision();
                 rest = get.revision() > 0 ? get : get.atRevision(headerRevision);
-                // The first chunk is read from this state, since a small history may have lost its revision a moment
-                // later.
+                // Read the first chunk from this state, since a short history may discard its revision a moment later.
                 maybeSendChunk(state);
             });
         }

@@ -2,7 +2,10 @@ package dev.coracle.etcd.internal.service;
 
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** The create revisions of keys with which calls on this member have lately won. It forgets at will. Thread-safe. */
+/**
+ * A lossy cache of the create revisions of keys that recently won a lock or an election through this member.
+ * Thread-safe.
+ */
 final class Winners {
     private final AtomicLongArray revisions = new AtomicLongArray(1024);
 

@@ -1,4 +1,4 @@
-/** etcd's services, as requests to the store. */
+/** Implementations of etcd's gRPC services on top of the store. */
 @NullMarked
 package dev.coracle.etcd.internal.service;
 

@@ -14,19 +14,21 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A span and its next revision. It has no queue: it reads the history when its stream has room, and waits when it has reached
- * the end. Confined to one event loop, except for the wake-up.
+ * A watch's position in the event history: a key range and the next revision to read. A cursor has no queue. It reads
+ * the history when its stream can send, and waits when it reaches the end. Confined to one event loop, except for the
+ * wake-up.
  */
 public final class Cursor {
-    /** A page ends with the revision that takes it beyond one of these. */
+    /** A page ends with the revision that exceeds this size limit or the following limit on visits. */
     private static final long PAGE_BYTES = 256 << 10;
 
     private static final int PAGE_VISITS = 4096;
 
     /**
-     * What a cursor has before it.
+     * The next portion of the history for a cursor to deliver.
      *
-     * @param revisions the history's own lists of the revisions that have an event in the span, with all their other events
+     * @param revisions the history's own event lists for the revisions that affect the key range, including their
+     *     events outside the range
      * @param next the revision after the page
      */
     public record Page(List<List<Event>> revisions, History history, long next) {}
@@ -39,17 +41,20 @@ public final class Cursor {
 
     private long next;
 
-    /** Ends the wait; null while there is none. */
+    /** The action that cancels the current wait, or null if the cursor is not waiting. */
     private @Nullable Runnable wait;
 
-    /** Up to which revision the last wait has seen no event, or -1 if it has not ended. Written by the applier. */
+    /**
+     * The revision up to which the last wait saw no event, or -1 if that wait has not ended. Written by the thread that
+     * applies entries.
+     */
     private volatile long quietRevision = -1;
 
     /**
-     * A cursor that has not read yet.
+     * Creates a cursor at the revision {@code start}.
      *
-     * @param now the state in which the cursor is created
-     * @param onWake runs on the loop when a wait has ended
+     * @param now the store's state when the cursor is created
+     * @param onWake runs on the event loop when a wait has ended
      */
     public Cursor(ChangeFeed feed, Span span, long start, State now, Executor loop, Runnable onWake) {
         this.feed = feed;
@@ -64,7 +69,10 @@ public final class Cursor {
         return span;
     }
 
-    /** Whether it has read all its events up to a state that was taken from the feed before this call. */
+    /**
+     * Checks whether this cursor has read all its events up to a state. The state must have been taken from the feed
+     * before this call.
+     */
     boolean hasReached(State state) {
         return isWaiting() || position() > state.revision();
     }
@@ -77,7 +85,10 @@ public final class Cursor {
         return Math.max(next, quietRevision + 1);
     }
 
-    /** Reads a page, no further than a state, and stays where it is. Returns null if the history no longer has the next revision. */
+    /**
+     * Reads the next page up to the given state, without advancing the cursor. Returns null if the history no longer
+     * has the next revision.
+     */
     public @Nullable Page read(State newest) {
         next = position();
         History history = feed.stateFor(next, floor, newest).history();
@@ -102,18 +113,24 @@ public final class Cursor {
         return new Page(revisions, history, revision);
     }
 
-    /** Passes the revisions before this one. A cursor moves only once their events have been sent, so it leaves no gap. */
+    /**
+     * Advances the cursor to a revision. Call this only after all earlier events have been sent, so that none is
+     * skipped.
+     */
     public void moveTo(long revision) {
         next = revision;
     }
 
-    /** The most that an event takes in a response. */
+    /** Returns an upper bound for an event's size in a response. */
     static long bytesOf(Event event) {
         KeyValue previous = event.previous();
         return Reader.replyBytes(event.entry()) + (previous == null ? 0 : Reader.replyBytes(previous));
     }
 
-    /** After it has passed a page, waits for the next event. Returns false if there may be more to read already. */
+    /**
+     * Starts waiting for the next event, after the cursor has moved past a page. Returns false if more events may
+     * already be available.
+     */
     public boolean maybeWait() {
         quietRevision = -1;
         wait = feed.await(span, next, quiet -> {
@@ -123,7 +140,7 @@ public final class Cursor {
         return wait != null;
     }
 
-    /** Ends a wait. A wake-up may still be on its way. */
+    /** Cancels the current wait. A wake-up that is already in flight may still arrive. */
     public void close() {
         if (wait != null) {
             wait.run();

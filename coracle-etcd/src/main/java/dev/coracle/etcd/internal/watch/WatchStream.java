@@ -22,8 +22,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The watches of one stream. It reads events and takes requests only while the client keeps up, so a slow client costs no
- * memory and delays nobody. The watches outlive the client's half-close.
+ * Serves the watches of one stream. It reads events and accepts requests only while the client keeps up, so a slow
+ * client costs no memory and delays no other client. The watches continue after the client's half-close.
  */
 public final class WatchStream implements StreamHandler {
     /** How many pages are read before the event loop turns to other work. */
@@ -38,10 +38,13 @@ public final class WatchStream implements StreamHandler {
     private final Duration progressInterval;
     private final Map<Long, Watcher> watchers = new HashMap<>();
 
-    /** The watches that may have events to read, in the order of their turns. */
+    /** The watches that may have events to read, in round-robin order. */
     private final Set<Watcher> due = new LinkedHashSet<>();
 
-    /** The responses without events: for one watch, one request or one round of notifications. Nothing is added until they are sent. */
+    /**
+     * The queued responses that carry no events. They belong to one watch, one request or one round of progress
+     * notifications, and nothing is added until they are sent.
+     */
     private final Deque<Notice> outbox = new ArrayDeque<>();
 
     private @Nullable WatchRequest request;
@@ -50,7 +53,10 @@ public final class WatchStream implements StreamHandler {
     private boolean timerStarted;
     private boolean progressRequested;
 
-    /** Whether the first due watch is between two fragments. Clients join them only if nothing else comes in between. */
+    /**
+     * Whether the first due watch has sent only some fragments of a response. Clients reassemble fragments only if no
+     * other response comes between them.
+     */
     private boolean fragmenting;
 
     public WatchStream(Backend backend, Call call, long maxResponseBytes, Duration progressInterval) {
@@ -79,7 +85,7 @@ public final class WatchStream implements StreamHandler {
     @Override
     public void onTick() {
         if (fragmenting) {
-            // The rest of the revision stays in memory, also after a compaction.
+            // End a stalled stream, because the unsent fragments keep their revision in memory even after a compaction.
             call.resetIfStalled();
         }
     }
@@ -103,7 +109,10 @@ public final class WatchStream implements StreamHandler {
         }
     }
 
-    /** One pass sees one state, so that no report of progress is behind an event that was sent before it. */
+    /**
+     * Sends pending events for the due watches. One pass uses a single state, so that a progress notification never
+     * reports an older revision than an event already sent.
+     */
     private void pass() {
         passScheduled = false;
         State state = backend.feed().state();
@@ -124,7 +133,7 @@ public final class WatchStream implements StreamHandler {
         }
     }
 
-    /** Sends what the client has room for, and returns whether it has room for more. */
+    /** Sends the queued responses while the call is ready, and returns whether it is still ready. */
     private boolean flush() {
         while (call.isReady()) {
             Notice next = outbox.pollFirst();
@@ -227,7 +236,8 @@ public final class WatchStream implements StreamHandler {
 
     private void maybeReportProgress(State state) {
         if (watchers.values().stream().anyMatch(watcher -> watcher.startsAfter(state.revision() + 1))) {
-            // As in etcd, the request is dropped: the client would resume that watch before its start.
+            // As in etcd, drop the progress request. Otherwise the client would resume that watch from before its start
+            // revision.
             progressRequested = false;
         } else if (watchers.values().stream().allMatch(watcher -> watcher.cursor.hasReached(state))) {
             progressRequested = false;

@@ -11,25 +11,26 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One watch of a stream: turns what its cursor reads into responses. */
+/** One watch of a stream. It converts the events that its cursor reads into responses. */
 final class Watcher {
-    /** A fragment ends before the event that would take it beyond the size of a request, as in etcd. */
+    /** The maximum size of a response fragment. As in etcd, it equals the maximum request size. */
     private static final long FRAGMENT_BYTES = Wire.MAX_REQUEST_BYTES;
 
     private static final int KEY_BYTES_PER_WATCH = 2 << 10;
 
-    /** What a watch has before it. */
+    /** The next output of a watch: a batch of events, or the end of the watch. */
     sealed interface Next {}
 
-    /** The response with which the watch ends, since it cannot go on without a gap. */
+    /** The final response of a watch that cannot continue without missing events. */
     record End(Body response) implements Next {}
 
     /**
      * The events of one response, possibly none.
      *
-     * @param rest what further fragments must look at. It is a view of the history's list, so that streams share its memory.
-     * @param oldest the revision whose events have no previous entries, because it begins the history
-     * @param next where the cursor goes on
+     * @param rest the events left for later fragments. This is a view of the history's list, so that streams share its
+     *     memory.
+     * @param oldest the first revision of the history, whose events have no previous entries
+     * @param next the revision at which the cursor continues
      */
     record Batch(List<Event> events, List<Event> rest, long oldest, long next) implements Next {
         boolean isContinued() {
@@ -42,7 +43,7 @@ final class Watcher {
     private final WatchRequest.Create options;
     private boolean sentEvents;
 
-    /** The last fragment that was sent, without its events, while more are due. */
+    /** The last fragment sent, without its events, or null if no further fragments are due. */
     private @Nullable Batch unfinished;
 
     Watcher(long id, WatchRequest.Create options, Cursor cursor) {
@@ -51,7 +52,10 @@ final class Watcher {
         this.cursor = cursor;
     }
 
-    /** How many watches one of a span counts as, so that their limit also bounds the memory of long keys. */
+    /**
+     * Returns how many slots of the watch limit a watch on this key range uses. Long keys use several, so that the
+     * limit also bounds memory.
+     */
     static int weightOf(Span span) {
         return 1 + (span.key().size() + span.end().size()) / KEY_BYTES_PER_WATCH;
     }
@@ -60,21 +64,27 @@ final class Watcher {
         return options.start() > revision;
     }
 
-    /** Looks ahead, no further than a state. Nothing is kept, so a stream that finds no room for the batch can drop it. */
+    /**
+     * Returns the next output up to the given state, without advancing. The watch retains nothing, so a stream that
+     * lacks memory for the batch can drop it.
+     */
     Next peek(State state, long maxBytes) {
         if (unfinished != null) {
             return collect(List.of(unfinished.rest), unfinished.oldest, unfinished.next, maxBytes);
         }
         Cursor.Page page = cursor.read(state);
-        // Clients resume from the revision that they are told, and a full history loses its oldest one at the next
-        // write.
+        // Report a revision that will last, because clients resume from it, and a full history discards its oldest
+        // revision at the next write.
         return page == null
                 ? new End(Responses.watchCanceled(
                         id, state.history().firstLasting(state.limits().historyBytes())))
                 : collect(page.revisions(), page.history().oldest(), page.next(), maxBytes);
     }
 
-    /** A page is smaller than a fragment up to its last revision, so only that one is ever split. */
+    /**
+     * Collects the events of one response. Only a page's last revision is ever split, because the page is smaller than
+     * a fragment without it.
+     */
     private Next collect(List<List<Event>> revisions, long oldest, long next, long maxBytes) {
         List<Event> events = new ArrayList<>();
         long bytes = 0;
@@ -105,14 +115,17 @@ final class Watcher {
                 && cursor.span().contains(event.entry().key());
     }
 
-    /** Moves beyond a batch that has been sent. */
+    /** Advances the watch past a batch that has been sent. */
     void pass(Batch batch) {
         sentEvents |= !batch.events.isEmpty();
         unfinished = batch.isContinued() ? new Batch(List.of(), batch.rest, batch.oldest, batch.next) : null;
         cursor.moveTo(batch.next);
     }
 
-    /** Begins the next period of notifications, and tells whether the last one is owed a report of progress up to a state. */
+    /**
+     * Starts a new progress notification interval, and returns whether a notification for the given state is due for
+     * the previous interval.
+     */
     boolean endPeriod(State state) {
         boolean idle = !sentEvents;
         sentEvents = false;

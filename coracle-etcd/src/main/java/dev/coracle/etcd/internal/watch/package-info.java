@@ -1,4 +1,4 @@
-/** The streams that follow the store's history. */
+/** Watch streams, which deliver the events of the store's history. */
 @NullMarked
 package dev.coracle.etcd.internal.watch;
 

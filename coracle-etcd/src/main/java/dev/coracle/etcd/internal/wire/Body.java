@@ -6,7 +6,10 @@ import dev.coracle.codec.ProtobufReader;
 import dev.coracle.codec.ProtobufWriter;
 import java.io.IOException;
 
-/** The fields of a message that the server writes. They are stated twice, to count and to write, and must be the same each time. */
+/**
+ * Writes the fields of a response message. It is called twice, to measure and to write, and must produce the same
+ * fields each time.
+ */
 @FunctionalInterface
 public interface Body {
     Body EMPTY = out -> {};

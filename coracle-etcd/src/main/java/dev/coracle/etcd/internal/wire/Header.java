@@ -13,7 +13,7 @@ public record Header(long clusterId, long memberId, long revision, long term) im
         out.uint64(4, term);
     }
 
-    /** The response that has this header, followed by other fields. */
+    /** Returns a response that consists of this header followed by the given fields. */
     public Response with(Body rest) {
         return Response.of(out -> {
             out.message(1, CODEC, this);

@@ -13,9 +13,9 @@ import dev.coracle.store.internal.wire.OpFormat;
 import java.util.stream.Stream;
 
 /**
- * A request for keys. A single operation is a transaction of one.
+ * A request to the {@code KV} service. A single operation is represented as a transaction with one operation.
  *
- * @param serializable whether it only reads, and the member's own state will do
+ * @param serializable whether the request is read-only and may be served from this member's local state
  */
 public record KvRequest(Op.Txn txn, boolean serializable) {
     private static final int SORT_ORDER = 5;
@@ -24,7 +24,7 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
             new Schema("RangeRequest").number(SORT_ORDER, "sort_order").number(SERIALIZABLE, "serializable");
     private static final Schema OPERATION = new Schema("RequestOp").bytes(1, "request_range");
 
-    /** Finds whether all operations of a transaction are serializable ranges. */
+    /** A decoder that determines whether all operations of a transaction are serializable range reads. */
     private static final Codec<Boolean> ALL_SERIALIZABLE = new Codec<>(Presence.IMPLICIT) {
         @Override
         protected Boolean read(ProtobufReader in) throws CodecException {
@@ -52,7 +52,7 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
                 Op.all(OpFormat.GET.decode(bytes)), RANGE.decode(bytes).flag(SERIALIZABLE));
     }
 
-    /** Whether a range names an order. Without one, it ascends by its sort target. */
+    /** Checks whether a range request specifies a sort order. Without one, results ascend by the sort target. */
     public static boolean namesOrder(byte[] range) throws CodecException {
         return RANGE.decode(range).flag(SORT_ORDER);
     }
@@ -70,19 +70,23 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
         if (lacksOperation(txn)) {
             throw refusalOfMissingOperation(txn);
         }
-        // Unlike in etcd, conditions alone are linearizable: nobody has asked for less.
+        // Unlike in etcd, a transaction with only conditions is linearizable, since the client did not ask for a weaker
+        // guarantee.
         boolean hasOperations = !txn.success().isEmpty() || !txn.failure().isEmpty();
         return new KvRequest(txn, hasOperations && ALL_SERIALIZABLE.decode(bytes));
     }
 
-    @SuppressWarnings("ReferenceEquality") // A real read of the empty key is equal to it.
+    @SuppressWarnings("ReferenceEquality") // Compared by identity, since a real read may be equal.
     private static boolean lacksOperation(Op op) {
         return op instanceof Op.Txn txn
                 ? Stream.concat(txn.success().stream(), txn.failure().stream()).anyMatch(KvRequest::lacksOperation)
                 : op == OpFormat.NO_OPERATION;
     }
 
-    /** Other faults come first, such as a nesting so deep that its operations were not read. */
+    /**
+     * Returns the error for a transaction with a missing operation. Other validation errors take precedence, such as
+     * nesting so deep that the operations were not parsed.
+     */
     private static StoreException refusalOfMissingOperation(Op.Txn txn) {
         try {
             Validation.check(new Request.Write(txn));

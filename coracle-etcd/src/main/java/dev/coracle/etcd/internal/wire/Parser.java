@@ -2,7 +2,7 @@ package dev.coracle.etcd.internal.wire;
 
 import dev.coracle.codec.CodecException;
 
-/** Reads a request from bytes that nobody vouches for. */
+/** Parses a request from untrusted bytes. */
 @FunctionalInterface
 public interface Parser<T> {
     T parse(byte[] bytes) throws CodecException;

@@ -14,7 +14,7 @@ public final class Parsers {
     /** A {@code LockRequest} or a {@code CampaignRequest}. */
     public record QueueRequest(ByteString name, long lease, ByteString value) {}
 
-    /** A {@code LeaderKey}, which proves a place in an election. */
+    /** A {@code LeaderKey}, which identifies a candidate's position in an election. */
     public record LeaderKey(ByteString name, ByteString key, long createRevision, long lease) {}
 
     /** A {@code ProclaimRequest} or a {@code ResignRequest}. */
@@ -52,13 +52,13 @@ public final class Parsers {
 
     private Parsers() {}
 
-    /** For a message of which only the first field counts, a number. */
+    /** Returns a parser for a message whose only relevant field is a number in field 1. */
     public static Parser<Long> number(String message, String field) {
         Schema schema = new Schema(message).number(1, field);
         return bytes -> schema.decode(bytes).number(1);
     }
 
-    /** For a message of which only the first field counts, some bytes. */
+    /** Returns a parser for a message whose only relevant field is a byte string in field 1. */
     public static Parser<ByteString> bytes(String message, String field) {
         Schema schema = new Schema(message).bytes(1, field);
         return bytes -> schema.decode(bytes).bytes(1);

@@ -5,7 +5,7 @@ import dev.coracle.codec.Measured;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** A response whose size is known, but which has not been encoded, so that room can be reserved for it first. */
+/** A response that has been measured but not yet encoded, so that memory can be reserved for it first. */
 public interface Response {
     int size();
 

@@ -14,13 +14,13 @@ import java.util.function.Function;
 
 /** The fields of etcd's responses that follow the header. */
 public final class Responses {
-    /** The id in a response that is about no single watch. */
+    /** The watch ID in a response that does not concern a particular watch. */
     public static final long NO_WATCH = -1;
 
     /** The version of etcd whose API is served. Clients choose features by it. */
     public static final String VERSION = "3.6.0";
 
-    /** No etcd reports a size of 0, and etcdctl divides by it. */
+    /** The minimum database size reported. etcd never reports 0, and etcdctl divides by the size. */
     private static final long MIN_SIZE_BYTES = 1;
 
     private static final int NOSPACE = 1;
@@ -32,7 +32,7 @@ public final class Responses {
         return out -> ResultFormat.writeBody(result, out);
     }
 
-    /** A whole response of {@code RangeStream} before the last. It has only entries. */
+    /** Returns a non-final {@code RangeStream} response, which contains only entries. */
     public static Response chunk(List<KeyValue> entries) {
         return Response.of(out -> out.message(1, Body.CODEC, result(new Result.Get(0, entries, 0, false))));
     }
@@ -127,7 +127,7 @@ public final class Responses {
         });
     }
 
-    /** The status of an etcd that has never had a user, and whose revision of users is therefore 1. */
+    /** Returns the auth status of an etcd that has never had a user, whose auth revision is therefore 1. */
     public static Body authDisabled() {
         return out -> out.uint64(3, 1);
     }
@@ -147,7 +147,10 @@ public final class Responses {
         };
     }
 
-    /** Ends a watch: at the client's request if {@code compactedRevision} is 0, and otherwise because it is behind that one. */
+    /**
+     * Returns the response that cancels a watch. A {@code compactedRevision} of 0 means that the client asked for it;
+     * any other value means that the watch fell behind that revision.
+     */
     public static Body watchCanceled(long id, long compactedRevision) {
         return out -> {
             out.int64(2, id);
@@ -157,8 +160,9 @@ public final class Responses {
     }
 
     /**
-     * Ends a watch at a revision that is too large for a response. It is also reported as compacted, because Go's client shows no
-     * error otherwise, and because the remedy is the same: read anew, and watch from there.
+     * Returns the response that cancels a watch because a revision is too large for one response. It also reports a
+     * compaction, because the Go client shows no error otherwise, and the remedy is the same: read the keys again, and
+     * watch from there.
      */
     public static Body watchOverflowed(long id, long revision, long maxBytes) {
         return out -> {
@@ -171,7 +175,7 @@ public final class Responses {
     }
 
     /**
-     * Events of a watch. Without any, it reports the progress up to the header's revision.
+     * Returns a response with a watch's events. Without events, it reports progress up to the header's revision.
      *
      * @param continued whether the next response is another fragment of this one
      */

@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The fields of a flat message that the server reads. A message within it counts as bytes, and is parsed separately. */
+/**
+ * Declares and decodes the fields of a flat request message. A nested message is declared as bytes, and parsed
+ * separately.
+ */
 final class Schema extends Codec<Schema.Values> {
     private static final int MAX_FIELD_NUMBER = 8;
 
@@ -38,7 +41,7 @@ final class Schema extends Codec<Schema.Values> {
             return numbers[field] != 0;
         }
 
-        /** Whether a repeated enum has a constant. */
+        /** Checks whether a repeated enum field contains a constant. */
         boolean includes(int field, int constant) {
             return (numbers[field] & (1L << constant)) != 0;
         }
@@ -64,7 +67,7 @@ final class Schema extends Codec<Schema.Values> {
         this.message = message;
     }
 
-    /** Declares an integer, a truth value or an enum. */
+    /** Declares an integer, boolean or enum field. */
     Schema number(int number, String name) {
         return with(number, name, Type.NUMBER);
     }
@@ -101,7 +104,7 @@ final class Schema extends Codec<Schema.Values> {
         return values;
     }
 
-    /** One bit for each constant. Unknown ones have no effect, as in etcd. */
+    /** Reads a repeated enum field into a bit mask. Unknown constants are ignored, as in etcd. */
     private static long readConstants(ProtobufReader in, String name) throws CodecException {
         List<Long> constants = new ArrayList<>();
         in.uint64s(constants, name);

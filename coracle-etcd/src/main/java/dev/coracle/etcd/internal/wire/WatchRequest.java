@@ -2,13 +2,13 @@ package dev.coracle.etcd.internal.wire;
 
 import dev.coracle.store.Span;
 
-/** A message on a stream of watches. */
+/** A request on a watch stream. */
 public sealed interface WatchRequest {
     /**
-     * Begins a watch.
+     * A request to create a watch.
      *
-     * @param start its first revision, or 0 for the next one
-     * @param id 0 for one of the server's choice
+     * @param start the watch's first revision, or 0 for the next revision
+     * @param id the watch's ID, or 0 to let the server choose one
      */
     record Create(
             Span span,
@@ -21,10 +21,10 @@ public sealed interface WatchRequest {
             boolean allowsFragments)
             implements WatchRequest {}
 
-    /** Ends a watch. */
+    /** A request to cancel a watch. */
     record Cancel(long id) implements WatchRequest {}
 
-    /** Asks up to which revision all events have been sent. */
+    /** A request for the revision up to which all events have been sent. */
     record Progress() implements WatchRequest {}
 
     /** A kind of message that this version does not know. It is ignored, as in etcd. */

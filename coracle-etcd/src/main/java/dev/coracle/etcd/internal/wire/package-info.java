@@ -1,4 +1,4 @@
-/** etcd's requests and responses as bytes. */
+/** The protobuf encoding of etcd's requests and responses. */
 @NullMarked
 package dev.coracle.etcd.internal.wire;
 
