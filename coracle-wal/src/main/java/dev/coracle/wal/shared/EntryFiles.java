@@ -101,8 +101,8 @@ final class EntryFiles {
     }
 
     /**
-     * Checks whether more entries may be appended to a file. A file with many released entries is not continued,
-     * because only whole files can be deleted.
+     * Checks whether more entries may be appended to a file. A file with many released (compacted) entries is not
+     * continued, because only whole files can be deleted.
      */
     private boolean mayContinue(EntryFile file, long released) {
         return file.length() < fileBytes && file.spanOf(released + 1).start() <= fileBytes / 32;

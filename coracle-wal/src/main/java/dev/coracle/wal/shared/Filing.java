@@ -46,7 +46,7 @@ final class Filing {
      */
     private final Map<Long, GroupImage> images = new TreeMap<>();
 
-    /** The keys whose files could not be written in the last round. */
+    /** The keys of the groups whose files could not be written in the last round. */
     private final Set<Long> unwritable = new HashSet<>();
 
     private final AtomicLong filedGroups = new AtomicLong();
@@ -58,7 +58,7 @@ final class Filing {
         this.parallel = new ParallelTasks(helpers);
     }
 
-    /** Returns how often a group's entries were moved to its files. Any thread may call this. */
+    /** Returns the number of times that any group's entries were moved to its files. Any thread may call this. */
     long filedGroups() {
         return filedGroups.get();
     }
@@ -89,7 +89,10 @@ final class Filing {
         return !batch.isEmpty();
     }
 
-    /** Returns the images for the summary, by ascending key. Called when the round has no further batch. */
+    /**
+     * Returns the copies of all groups' logs for the summary, in ascending key order. Call this after the round's last
+     * batch.
+     */
     List<GroupImage> images() {
         return List.copyOf(images.values());
     }
@@ -141,7 +144,10 @@ final class Filing {
         return image;
     }
 
-    /** Leaves a group's entries in the summary. The group fails if this happens again in the next round. */
+    /**
+     * Handles a group whose files cannot be written, by keeping its entries in the summary. The group fails if this
+     * happens again in the next round.
+     */
     private void onUnwritable(GroupLog group, GroupStorageException failure) {
         if (unwritable.add(group.key())) {
             LOG.warn(
@@ -155,7 +161,7 @@ final class Filing {
         waiting.remove(group.key());
     }
 
-    /** The write of one group's committed entries. */
+    /** A task that writes one group's committed entries to its files. */
     private final class Append implements Runnable {
         private final GroupLog group;
         private final EntryChain chain;

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A private copy of a group's log at one index of the journal, as a summary stores it.
+ * A point-in-time copy of a group's log, as stored in a summary (the shared journal's snapshot).
  *
  * @param snapshots the snapshot records, by ascending index
  * @param received a leader's snapshot that is not committed yet, or null
@@ -18,8 +18,9 @@ record GroupImage(
         EntryChain chain,
         @Nullable Received received) {
     /**
-     * Returns an image without the committed entries up to the given index; this image must not be used afterward. The
-     * records that made those entries obsolete are in the journal before the summary is recorded.
+     * Returns a copy without the committed entries up to the given index; this instance must not be used afterward.
+     * This is safe because the records that made those entries obsolete reach the journal before the summary is
+     * recorded.
      */
     GroupImage releasedUpTo(long index) {
         long base = Math.min(index, state.commit());

@@ -44,7 +44,10 @@ final class GroupLog {
 
     private @Nullable GroupStorageException failure;
 
-    /** The highest index that was released. Invariant: a durable, committed snapshot record covers it. */
+    /**
+     * The highest index up to which entries were released for deletion. Invariant: a durable, committed snapshot record
+     * covers it.
+     */
     private long releasedIndex;
 
     private boolean dropDurable;
@@ -150,7 +153,8 @@ final class GroupLog {
     /** Forgets the entries up to an index, and tells whether files may have become unused. */
     synchronized boolean release(long round, long index) {
         if (index <= chain.baseIndex()) {
-            // A leader's snapshot may have replaced the log.
+            // The entries are already gone, possibly because a leader's snapshot replaced the log. Their files may
+            // still need deleting.
             boolean isNew = index > releasedIndex;
             releasedIndex = Math.max(releasedIndex, index);
             return isNew;
@@ -300,7 +304,7 @@ final class GroupLog {
         }
     }
 
-    /** Returns the last index that the chain will have with the entries. */
+    /** Checks that the entries continue the chain, and returns the chain's last index after they are appended. */
     private long requireContinuation(EntryChain target, List<Entry> entries) {
         if (entries.isEmpty()) {
             return target.lastIndex();

@@ -4,7 +4,10 @@ import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A failure of one group's files. Unless it is temporary, that group must stop. The other groups can go on. */
+/**
+ * Signals a failure of one group's files. That group must stop unless the failure is temporary; the other groups can
+ * continue.
+ */
 public final class GroupStorageException extends StorageException {
     private static final long serialVersionUID = 1L;
 

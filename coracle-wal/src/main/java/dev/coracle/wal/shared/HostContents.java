@@ -42,14 +42,15 @@ public final class HostContents {
         this.reader = new GroupReader(files, this::snapshots);
     }
 
-    /** Tells whether a directory is a host's, even if it has lost one of its folders. */
+    /** Checks whether a directory is a host's data directory, even if one of its subdirectories is missing. */
     public static boolean isIn(Disk disk, Path directory) throws IOException {
         HostLayout layout = new HostLayout(directory);
         if (!disk.exists(directory)
                 || disk.attributes(disk.realPath(directory)).kind() != Disk.Attributes.Kind.DIRECTORY) {
             return false;
         }
-        // A member's own log store may have folders of any name, but only a member has "snap" at the top.
+        // A standalone member's custom log store may have subdirectories of any name, but only a standalone member has
+        // "snap" at the top level.
         boolean hasJournal = disk.exists(layout.journal()) && !disk.exists(directory.resolve("snap"));
         return disk.exists(layout.groups())
                 ? hasJournal || disk.exists(layout.group(HostStorage.ROOT)) || disk.exists(layout.summaries())
@@ -109,7 +110,7 @@ public final class HostContents {
         return List.copyOf(notes);
     }
 
-    /** Returns the sorted keys that have a log. */
+    /** Returns the keys of the replicas that have a log, in ascending order. */
     public List<Long> keys() {
         return List.copyOf(groups.keySet());
     }
@@ -136,7 +137,7 @@ public final class HostContents {
                 (from, to, sink) -> read(group, Math.max(from, first), Math.min(to, found.lastIndex()), sink));
     }
 
-    /** Returns what is wrong with each damaged snapshot of a replica, whether or not it is needed. */
+    /** Returns a description of each damaged snapshot of a replica, whether or not the replica needs that snapshot. */
     public List<String> damagedSnapshots(long key) throws StorageException {
         List<String> damage = new ArrayList<>();
         SnapshotStore snapshots = snapshots(key);
@@ -159,7 +160,7 @@ public final class HostContents {
     private void read(GroupLog group, long from, long to, WalContents.EntrySink sink)
             throws StorageException, IOException {
         for (long next = from; next <= to; ) {
-            // Nothing is released here, so no page is empty.
+            // Entries are never released in this read-only view, so each read returns at least one.
             for (Entry entry : reader.read(group, next, to + 1, PAGE_BYTES)) {
                 sink.accept(entry);
                 next++;

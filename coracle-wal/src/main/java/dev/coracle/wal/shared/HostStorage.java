@@ -21,8 +21,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a host's replicas: one {@link SharedLogStore}, and a directory for each key. A replica gets views of
- * them, which it addresses as group 0. The caller must hold the lock of the host's directory. Thread-safe.
+ * The storage of a host's replicas: one {@link SharedLogStore}, and a directory for each replica, identified by its
+ * key. Each replica gets its own log and snapshot views, which it addresses as group 0. The caller must hold the lock
+ * on the host's directory. Thread-safe.
  */
 public final class HostStorage implements AutoCloseable {
     /** The key of the root group. */
@@ -57,7 +58,7 @@ public final class HostStorage implements AutoCloseable {
      * Creates the storage without accessing any file. The shared log is opened or created by the first call that needs
      * it.
      *
-     * @param helpers see {@link SharedLogStore#open}
+     * @param helpers the executor for parallel file writes; see {@link SharedLogStore#open}
      */
     public HostStorage(Disk disk, Path directory, SharedLogOptions options, Executor helpers) {
         this.helpers = helpers;
@@ -71,7 +72,7 @@ public final class HostStorage implements AutoCloseable {
         return layout.group(key);
     }
 
-    /** Returns a replica's snapshots. Their directory is created for the first one. */
+    /** Returns a replica's snapshot store. Its directory is created with the first snapshot. */
     public SnapshotStore snapshots(long key) {
         return new SnapshotView(disk, layout.snapshots(key));
     }
@@ -121,20 +122,21 @@ public final class HostStorage implements AutoCloseable {
     }
 
     /**
-     * Reads a replica's entries, and returns the snapshot from which it would start. Changes nothing, so the replica may run.
+     * Reads a replica's entries to verify them, and returns the snapshot from which the replica would start. This
+     * changes nothing, so the replica may be running.
      *
-     * @throws StorageException if a file is damaged, or was released meanwhile
+     * @throws StorageException if a file is damaged, or was deleted during the read
      */
     public SnapshotMetadata verify(long key) throws StorageException {
         return log().verify(key);
     }
 
-    /** Returns a replica's snapshots for a reader that must change nothing. */
+    /** Returns a read-only store of a replica's snapshots. */
     public FileSnapshotStore snapshotsForReading(long key) {
         return FileSnapshotStore.forReading(disk, layout.snapshots(key), LogView.GROUP);
     }
 
-    /** Returns the sorted keys that have a log, including damaged ones. */
+    /** Returns the keys of the replicas that have a log, including damaged ones, in ascending order. */
     public List<Long> keys() throws StorageException {
         return log().groups();
     }

@@ -17,24 +17,29 @@ final class Journal {
     /** The term of all entries of the journal. */
     static final long TERM = 1;
 
-    /** The records of one sync are split into entries of this size, unless a single record is larger. */
+    /**
+     * The size of the journal entries into which the records of one sync are split, unless a single record is larger.
+     */
     private static final int ENTRY_BYTES = 1 << 20;
 
-    /** An upper bound for what the log adds to the last, partly filled entry, and for the record of a summary. */
+    /** An upper bound for the log's overhead for the last, partly filled entry and for a summary record. */
     private static final int SLACK_BYTES = 512;
 
     private final WalLogStore wal;
     private final long walGroup;
     private final int entryBytes;
 
-    /** The next entry. Invariant: it is empty or starts with the version, and it fits into the log. */
+    /**
+     * The journal entry that is being built. Invariant: it is empty or starts with the format version, and the log has
+     * space for it.
+     */
     private final FieldWriter next = new FieldWriter();
 
     private long lastIndex;
 
     /**
-     * The last durable entry. The journal's commit index never exceeds it: the log refuses to open if a commit index
-     * survives a crash and its entry does not.
+     * The index of the last durable entry. The journal's commit index never exceeds it, because the log refuses to open
+     * if a commit index survives a crash and its entry does not.
      */
     private long syncedIndex;
 
@@ -117,7 +122,10 @@ final class Journal {
         }
     }
 
-    /** Makes all records durable, and returns an index that covers them and that no earlier summary has. */
+    /**
+     * Makes all records durable, and returns the index for a new summary. That index covers all records, and no earlier
+     * summary has used it.
+     */
     long cut() throws StorageException {
         begin(0);
         sync();

@@ -38,7 +38,7 @@ final class JournalRecords {
         return head(SNAPSHOT, key).snapshot(snapshot).take();
     }
 
-    /** Encodes that a recovery ignored the group's received snapshot, because it was not committed. */
+    /** Encodes a record stating that recovery ignored the group's received snapshot, because it was not committed. */
     static byte[] abandon(long key) {
         return head(ABANDON, key).take();
     }

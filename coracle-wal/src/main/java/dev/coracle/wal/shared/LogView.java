@@ -10,7 +10,7 @@ import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.List;
 
-/** One replica's part of the shared log, from its start to its stop. */
+/** One replica's view of the shared log, valid from the replica's start until it stops. */
 final class LogView implements LogStore {
     /** The group ID with which every replica accesses its log and snapshot views. */
     static final long GROUP = 0;

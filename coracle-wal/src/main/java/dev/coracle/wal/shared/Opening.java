@@ -86,7 +86,7 @@ final class Opening {
         }
     }
 
-    /** Refuses to begin a new journal beside existing groups, which would all come back empty. */
+    /** Refuses to create a new journal if group data already exists, because all those groups would restart empty. */
     private void requireJournal() throws StorageException {
         try {
             boolean used = !Directories.contents(disk, groupsDirectory).isEmpty()
@@ -129,7 +129,7 @@ final class Opening {
         return weight;
     }
 
-    /** Removes what an interrupted round left behind. Nothing is deleted from a group that has failed. */
+    /** Deletes the files left by an interrupted housekeeping round. Nothing is deleted from a group that has failed. */
     private void tidy(EntryFiles files) throws StorageException {
         try {
             // An earlier start may have created the directory, and failed before it synced the parent.

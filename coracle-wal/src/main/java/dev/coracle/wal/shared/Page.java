@@ -4,7 +4,7 @@ import dev.coracle.raft.Entry;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The result of one read while it is collected: consecutive entries within a size, but at least one. */
+/** Collects the result of one read: consecutive entries up to a size limit, but at least one entry. */
 final class Page {
     private final List<Entry> entries = new ArrayList<>();
     private final long high;

@@ -20,7 +20,10 @@ final class ParallelTasks {
 
     private int running;
 
-    /** The helpers that were given to the executor, and have not returned. Invariant: at most {@link #MAX_HELPERS}. */
+    /**
+     * The number of helper tasks submitted to the executor that have not finished. Invariant: at most
+     * {@link #MAX_HELPERS}.
+     */
     private int called;
 
     /**
@@ -35,7 +38,10 @@ final class ParallelTasks {
         this.helpers = helpers;
     }
 
-    /** Runs all tasks, and then throws what one of them has thrown. No task runs after this method has ended. */
+    /**
+     * Runs all tasks, and then rethrows an exception from one of them, if any failed. No task runs after this method
+     * has ended.
+     */
     void runAll(List<? extends Runnable> tasks) {
         try {
             synchronized (this) {

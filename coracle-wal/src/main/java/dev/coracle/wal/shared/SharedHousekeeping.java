@@ -81,7 +81,10 @@ final class SharedHousekeeping implements Agent {
         return filing.filedGroups();
     }
 
-    /** Begins a round. The journal is durable up to {@code index}, and the groups hold exactly its records. */
+    /**
+     * Starts a housekeeping round. The journal must be durable up to {@code index}, and the groups must reflect exactly
+     * those records.
+     */
     void begin(long index) {
         round = index;
         phase = Phase.FILING;
@@ -138,7 +141,8 @@ final class SharedHousekeeping implements Agent {
         try {
             return turn(nowNanos);
         } catch (RuntimeException | Error e) {
-            // The round may have lost a group's image, and its summary would then forget the group.
+            // Fail the journal: the round may have lost the copy of a group's log, and its summary would then omit that
+            // group.
             journal.abort();
             throw e;
         }

@@ -5,12 +5,13 @@ import dev.coracle.wal.WalOptions;
 /**
  * The thresholds of a {@link SharedLogStore}.
  *
- * @param journal how the journal is written
- * @param summaryBytes housekeeping writes a summary when the journal has grown by this much, and
- *     {@link SharedLogStore#makeRoom} refuses at twice as much. Each record also counts for its overhead on the heap.
- * @param fileBytes a group's next entry begins a new file when the last one has reached this length, or a
- *     thirty-second of this length is released
- * @param minFilingBytes a group's committed entries stay in the summary while they are smaller than this together
+ * @param journal the options of the shared write-ahead log
+ * @param summaryBytes the journal growth after which housekeeping writes a summary (a snapshot of the journal);
+ *     {@link SharedLogStore#makeRoom} refuses writes at twice this size. Each record's heap overhead counts too.
+ * @param fileBytes the size at which a group starts a new entry file. A new file is also started once 1/32 of this size
+ *     has been released from the current file.
+ * @param minFilingBytes the total size that a group's committed entries must reach before they are moved from the
+ *     summary to the group's files
  */
 public record SharedLogOptions(WalOptions journal, long summaryBytes, int fileBytes, int minFilingBytes) {
     /**

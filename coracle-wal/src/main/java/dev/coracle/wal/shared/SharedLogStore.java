@@ -18,14 +18,15 @@ import java.util.concurrent.Executor;
 import java.util.function.LongFunction;
 
 /**
- * The logs of many groups, which share each sync. All records go to one journal and stay in memory, until
- * {@linkplain #housekeeping housekeeping} has moved them to the groups' files or into a summary.
+ * Stores the logs of many groups so that they share each sync. All records go to one journal and stay in memory, until
+ * {@linkplain #housekeeping housekeeping} has moved them to the groups' files or into a summary (a snapshot of the
+ * journal).
  *
- * <p>A {@link GroupStorageException} concerns one group, and the others can go on. Any other {@link StorageException}
+ * <p>A {@link GroupStorageException} affects one group, and the others can continue. Any other {@link StorageException}
  * is a failure of the journal, and every later write throws it again.
  *
- * <p>A group exists from its first record on. Its key must not be used again after {@link #drop}. Committed entries
- * cannot be replaced, and a commit index must not exceed the group's last index.
+ * <p>A group exists once it has a record. Its key must not be reused after {@link #drop}. Committed entries cannot be
+ * replaced, and a commit index must not exceed the group's last index.
  */
 public final class SharedLogStore implements LogStore {
     /**
@@ -50,10 +51,13 @@ public final class SharedLogStore implements LogStore {
     /** Whether a record was added since the last sync that {@link #sync} must make durable. */
     private boolean mustSync;
 
-    /** The journal's weight when the current round began. */
+    /**
+     * The size of the journal's records not yet covered by a summary, including heap overhead, when the current round
+     * began.
+     */
     private long roundWeight;
 
-    /** The groups that were dropped since the current round began. */
+    /** The number of groups dropped since the current housekeeping round began. */
     private int drops;
 
     /**
@@ -80,14 +84,15 @@ public final class SharedLogStore implements LogStore {
     }
 
     /**
-     * Opens a shared log, or creates it. It is locked until it is closed. A group with a damaged file does not prevent
-     * this; it fails when it is recovered or read.
+     * Opens or creates a shared log, and locks it until it is closed. A group with a damaged file does not prevent
+     * opening; that group fails when it is recovered or read.
      *
      * @param disk the file system
      * @param directory the parent of the directories {@code log} and {@code groups}
-     * @param snapshots the snapshots of each key, which this store only reads, as group 0
+     * @param snapshots returns the snapshot store for a group's key; this store only reads it, as group 0
      * @param options the thresholds
-     * @param helpers helps housekeeping to write the files of several groups at once; its tasks wait for the disk
+     * @param helpers the executor on which housekeeping writes several groups' files concurrently; its tasks block on
+     *     the disk
      * @throws StorageException if the journal or the summary is in use, damaged or missing
      */
     public static SharedLogStore open(
@@ -144,9 +149,10 @@ public final class SharedLogStore implements LogStore {
     }
 
     /**
-     * Calls {@link #recoverGroup}.
+     * Recovers a group's log with {@link #recoverGroup}.
      *
-     * @throws IllegalStateException with the {@link StorageException} as its cause, which this method cannot declare
+     * @throws IllegalStateException if recovery fails; the cause is the {@link StorageException}, which this method
+     *     cannot declare
      */
     @Override
     public Recovered recover(long group) {
@@ -175,7 +181,8 @@ public final class SharedLogStore implements LogStore {
     /**
      * {@inheritDoc}
      *
-     * <p>There is also no room while twice {@link SharedLogOptions#summaryBytes} wait for a summary.
+     * <p>This store also refuses writes while the records not yet covered by a summary reach twice
+     * {@link SharedLogOptions#summaryBytes}.
      */
     @Override
     public synchronized boolean makeRoom(long group, long bytes) throws StorageException {
@@ -371,7 +378,7 @@ public final class SharedLogStore implements LogStore {
         mustSync = false;
     }
 
-    /** Returns a group's log, or an empty one that is not kept. */
+    /** Returns a group's log, or a temporary empty log if the group does not exist. */
     private GroupLog find(long group) {
         GroupLog log = groups.get(group);
         return log == null ? new GroupLog(group, housekeeping.round()) : log;

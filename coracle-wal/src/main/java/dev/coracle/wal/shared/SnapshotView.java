@@ -11,7 +11,7 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
 
-/** One replica's snapshot files, in a directory that is created for the first of them. */
+/** One replica's snapshot store. Its directory is created with the first snapshot. */
 final class SnapshotView implements SnapshotStore {
     private final Disk disk;
     private final FileSnapshotStore files;

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The format of the journal's snapshot, whose file has a checksum. It is a series of frames, each with its length in
- * front, so that no buffer holds it all. The first has the version and the number of groups.
+ * Encodes and decodes a summary, which is the shared journal's snapshot. Its file has a checksum, and consists of
+ * length-prefixed frames, so that it need not fit into one buffer. The first frame holds the format version and the
+ * number of groups.
  */
 final class Summary {
     private static final int VERSION = 1;
@@ -53,7 +54,7 @@ final class Summary {
         }
     }
 
-    /** Adds the groups of a stored summary. The empty snapshot has none. */
+    /** Loads a stored summary's groups into {@code groups}. Does nothing if the summary is the empty snapshot. */
     static void load(SnapshotStore summaries, long walGroup, SnapshotMetadata summary, Map<Long, GroupLog> groups)
             throws IOException, StorageException {
         if (summary.index() > 0) {
