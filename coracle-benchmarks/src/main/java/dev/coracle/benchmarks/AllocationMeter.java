@@ -6,25 +6,25 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * How many bytes all threads of this process have allocated on the heap. Of a thread that ended, what it had allocated
- * when it was last looked at counts on.
+ * Measures the heap allocation of all threads in this process. A thread that has ended still counts with its last
+ * measured value.
  */
 final class AllocationMeter {
     private static final ThreadMXBean THREADS = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
 
     private final Map<Long, Long> bytesByThread = new HashMap<>();
 
-    /** The bytes of the calling thread alone. Asking allocates nothing. */
+    /** Returns the bytes that the calling thread has allocated. This method itself allocates nothing. */
     static long threadBytes() {
         return THREADS.getCurrentThreadAllocatedBytes();
     }
 
-    /** The bytes so far. */
+    /** Returns the bytes that all threads have allocated so far. */
     long totalBytes() {
         long[] ids = THREADS.getAllThreadIds();
         long[] bytes = THREADS.getThreadAllocatedBytes(ids);
         for (int i = 0; i < ids.length; i++) {
-            // Less than 0 for a thread that ended between the two calls.
+            // The value is negative for a thread that ended between the two calls above.
             if (bytes[i] >= 0) {
                 bytesByThread.put(ids[i], bytes[i]);
             }

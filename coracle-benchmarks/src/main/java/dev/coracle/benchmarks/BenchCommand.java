@@ -24,8 +24,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * The command {@code bench}: a cluster of durable nodes in this process, a client that keeps it busy, and the disk alone
- * beside it. All it writes is below one new directory, which it deletes at the end, also when it is interrupted.
+ * The {@code bench} command, which measures an in-process cluster of durable nodes under load, and compares it with the
+ * raw disk. All files go into one new directory, which is deleted at the end, even after an interrupt.
  */
 @Command(
         name = "bench",
@@ -42,7 +42,7 @@ import picocli.CommandLine.Spec;
 public final class BenchCommand implements Callable<Integer> {
     private static final String PREFIX = "coracle-bench-";
 
-    /** The status of a process that SIGINT ended. */
+    /** The exit status of a process that was terminated by SIGINT. */
     static final int INTERRUPTED = 130;
 
     private static final int MOST_NODES = 9;
@@ -51,7 +51,7 @@ public final class BenchCommand implements Callable<Integer> {
     private static final int ALL_PERCENT = 100;
     static final int MOST_SECONDS = 3_600;
 
-    /** What the proposals of a node may be in sum by default, each with some bytes besides. */
+    /** The default limit on the total size of a node's pending proposals, including a fixed overhead per proposal. */
     private static final long MOST_PENDING_BYTES = 64 << 20;
 
     private static final int PENDING_OVERHEAD_BYTES = 192;
@@ -124,7 +124,7 @@ public final class BenchCommand implements Callable<Integer> {
     @Option(names = "--json", paramLabel = "FILE", description = "Writes everything that was found out to this file.")
     private @Nullable Path json;
 
-    /** Made by picocli, which sets the options. */
+    /** Creates the command. Picocli sets its options. */
     public BenchCommand() {}
 
     @Override
@@ -141,7 +141,10 @@ public final class BenchCommand implements Callable<Integer> {
         return session.isInterrupted() ? INTERRUPTED : 0;
     }
 
-    /** A directory of one run, where the system keeps temporary files unless it is said where. */
+    /**
+     * Creates a directory for one run inside {@code parent}, or in the system's temporary directory if {@code parent}
+     * is null.
+     */
     static Path newDirectory(@Nullable Path parent, String prefix) throws IOException {
         return parent == null
                 ? Files.createTempDirectory(prefix)
@@ -192,7 +195,7 @@ public final class BenchCommand implements Callable<Integer> {
         validate(spec, seconds, warmUpSeconds, json);
     }
 
-    /** Checks what all benchmarks of a disk have. */
+    /** Validates the options that all disk benchmarks share. */
     static void validate(CommandSpec spec, int seconds, int warmUpSeconds, @Nullable Path json) {
         Path target = json == null ? null : json.toAbsolutePath();
         if (target != null && !Files.isWritable(Files.exists(target) ? target : target.resolveSibling("."))) {
@@ -242,12 +245,12 @@ public final class BenchCommand implements Callable<Integer> {
         return Measurement.of(number, result, syncs, bytes, rawBefore, rawAfter, leaderChanged);
     }
 
-    /** What any client must be ready for is counted; all else means that the numbers would be worth nothing. */
+    /** Checks whether a failure must abort the benchmark. Failures that every client must expect are only counted. */
     private static boolean isFinal(Throwable cause) {
         return !(cause instanceof RaftException failure) || failure.kind() == RaftException.Kind.STOPPED;
     }
 
-    /** Makes one request after the other, with the reads spread evenly. */
+    /** Returns a supplier that sends one request per call, with reads spread evenly among the writes. */
     private Supplier<CompletableFuture<?>> requests(
             LocalCluster cluster, Raft<byte[], @Nullable Void, Counter> leader) {
         byte[] command = new byte[size];

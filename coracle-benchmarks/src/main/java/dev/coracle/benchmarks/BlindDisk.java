@@ -8,12 +8,14 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The real disk, but what is written to its files is dropped, and syncs do nothing: what is left is a log's own work. */
+/**
+ * A wrapper around the real disk that discards writes and skips syncs, so that only the log's own overhead is measured.
+ */
 final class BlindDisk implements Disk {
     private final FileDisk disk = new FileDisk();
     private boolean blind;
 
-    /** From now on nothing is written any more. */
+    /** Starts discarding all writes. */
     void shut() {
         blind = true;
     }

@@ -7,8 +7,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * One client that keeps a fixed number of proposals under way: it waits for the oldest and puts another one in its
- * place. A latency counts until the client has seen the answer, its own waking up included.
+ * A closed-loop load generator that keeps a fixed number of proposals in flight. It waits for the oldest proposal, and
+ * then sends a new one. Latency is measured until the client sees the response, including the time to wake up.
  */
 public final class ClosedLoop {
     private record Flight(long beginNanos, CompletableFuture<?> answer) {}
@@ -19,10 +19,10 @@ public final class ClosedLoop {
     private final ArrayDeque<Flight> flights = new ArrayDeque<>();
 
     /**
-     * A client with nothing under way.
+     * Creates a load generator with no proposals in flight.
      *
-     * @param propose makes one proposal; its future ends within some deadline
-     * @param isFinal tells of the cause of a failure whether to go on makes no sense
+     * @param propose sends one proposal, whose future must complete within some deadline
+     * @param isFinal decides whether the cause of a failure must abort the run
      */
     public ClosedLoop(int inFlight, Supplier<CompletableFuture<?>> propose, Predicate<Throwable> isFinal) {
         this.inFlight = inFlight;
@@ -31,23 +31,23 @@ public final class ClosedLoop {
     }
 
     /**
-     * What came back.
+     * The result of a run.
      *
-     * @param latencies of the proposals that were answered
-     * @param failed the number of those that failed
-     * @param nanos from the beginning to the end
+     * @param latencies the latencies of the successful proposals
+     * @param failed the number of failed proposals
+     * @param nanos the duration of the run
      */
     public record Result(LatencyHistogram latencies, long failed, long nanos) {
-        /** The rate of the proposals that were answered. */
+        /** Returns the number of successful proposals per second. */
         public double perSecond() {
             return latencies.count() * 1e9 / nanos;
         }
     }
 
     /**
-     * Goes on for so long, and leaves the last proposals under way.
+     * Runs the load for {@code nanos} nanoseconds, and leaves the last proposals in flight.
      *
-     * @throws CompletionException of a failure after which to go on makes no sense
+     * @throws CompletionException if a proposal fails in a way that aborts the run
      */
     public Result run(long nanos) {
         LatencyHistogram latencies = new LatencyHistogram();
@@ -70,7 +70,7 @@ public final class ClosedLoop {
         return new Result(latencies, failed, now - begin);
     }
 
-    /** Waits for what is under way. */
+    /** Waits for all proposals in flight to complete. */
     public void drain() {
         flights.forEach(this::isAnswered);
         flights.clear();

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
-/** The least that a state machine can do: it counts its commands, and answers queries with nothing. */
+/** A minimal state machine that counts its commands and returns null for queries. */
 public final class Counter implements QueryableStateMachine<byte[], @Nullable Void> {
     private long count;
 
@@ -20,14 +20,14 @@ public final class Counter implements QueryableStateMachine<byte[], @Nullable Vo
     }
 
     @Override
-    @SuppressWarnings("NullAway") // It does not follow nullable type arguments.
+    @SuppressWarnings("NullAway") // NullAway does not track nullable type arguments.
     public @Nullable Void apply(byte[] command) {
         count++;
         return null;
     }
 
     @Override
-    @SuppressWarnings("NullAway") // As above.
+    @SuppressWarnings("NullAway") // NullAway does not track nullable type arguments.
     public @Nullable Void query(byte[] query) {
         return null;
     }

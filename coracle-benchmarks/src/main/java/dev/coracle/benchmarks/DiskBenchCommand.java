@@ -18,7 +18,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The command {@code bench disk}: what a state in RocksDB costs at restarts, snapshots and transfers. */
+/**
+ * The {@code bench disk} command, which measures the cost of restarts, snapshots and snapshot transfers for a state in
+ * RocksDB.
+ */
 @Command(
         name = "disk",
         description = {
@@ -33,7 +36,10 @@ final class DiskBenchCommand implements Callable<Integer> {
     private static final String CHECKPOINTS = "checkpoints";
     private static final int RESTARTS = 3;
 
-    /** Half of what triggers a snapshot, so what a restart finds on average. */
+    /**
+     * The size of the log after the last snapshot. It is half the snapshot threshold, which is what a restart finds on
+     * average.
+     */
     private static final int TAIL_MEGABYTES = 32;
 
     @Spec
@@ -65,7 +71,7 @@ final class DiskBenchCommand implements Callable<Integer> {
     private final List<Process> processes = new CopyOnWriteArrayList<>();
     private long peakKibibytes;
 
-    /** Made by picocli, which sets the options. */
+    /** Creates the command. Picocli sets its options. */
     DiskBenchCommand() {}
 
     @Override
@@ -211,7 +217,7 @@ final class DiskBenchCommand implements Callable<Integer> {
         processes.forEach(process -> process.destroyForcibly().onExit().join());
     }
 
-    /** A {@link DiskMember} as seen from outside. */
+    /** A handle for a {@link DiskMember} that runs in a child process. */
     private final class Member {
         final Path directory;
         final int megabytes;
@@ -246,7 +252,7 @@ final class DiskBenchCommand implements Callable<Integer> {
             processes.add(process);
         }
 
-        /** Returns when it serves reads. */
+        /** Waits until the member serves reads. */
         void awaitReady() throws IOException {
             address = answer();
         }

@@ -26,8 +26,8 @@ import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDBException;
 
 /**
- * A member of {@code bench disk} in a process of its own. It prints its address once it serves reads, and then answers each
- * order on its standard input with a number. It ends when that input does.
+ * A member for {@code bench disk} that runs in its own process. It prints its address once it serves reads, and then
+ * responds to each command on standard input with a number. It exits when that input is closed.
  */
 final class DiskMember implements StorageObserver {
     static final int ROWS_PER_MEGABYTE = 1_000;
@@ -37,29 +37,31 @@ final class DiskMember implements StorageObserver {
     private static final int IN_FLIGHT = 256;
     private static final int LOAD_STEPS_PER_SECOND = 20;
 
-    /** What a member can be told. Some orders come with a number. */
+    /** The commands that a member process accepts. Some take a numeric argument. */
     enum Order {
-        /** Writes so many megabytes under ascending keys. */
+        /** Writes the given number of megabytes under ascending keys. */
         FILL,
-        /** Overwrites so many megabytes under random keys. */
+        /** Overwrites the given number of megabytes under random keys. */
         CHANGE,
-        /** Goes on changing rows in the background. */
+        /** Starts a background load that keeps overwriting rows. */
         LOAD,
         /** Takes a snapshot, and waits for the end of compactions. */
         SETTLE,
-        /** Takes a snapshot with compactions turned off, and tells how many bytes the process wrote for it. */
+        /**
+         * Takes a snapshot with compactions disabled, and returns the number of bytes that the process wrote for it.
+         */
         SNAPSHOT,
-        /** Tells that percentile of the checkpoints' durations, in nanoseconds. */
+        /** Returns the given percentile of the checkpoint durations, in nanoseconds. */
         PAUSE,
-        /** Tells how many entries follow the snapshot. */
+        /** Returns the number of log entries after the latest snapshot. */
         TAIL,
-        /** Tells the last applied index. */
+        /** Returns the last applied index. */
         APPLIED,
-        /** Tells how many nanoseconds ago it had stored the last snapshot that it received. */
+        /** Returns the nanoseconds since the member stored the last snapshot that it received. */
         SINCE_TRANSFER,
-        /** Tells how many snapshots it has received. */
+        /** Returns the number of snapshots that the member has received. */
         TRANSFERS,
-        /** Tells the peak of resident memory in KiB. */
+        /** Returns the process's peak resident memory in KiB. */
         RESIDENT
     }
 
@@ -81,7 +83,10 @@ final class DiskMember implements StorageObserver {
         raft.read(state -> true).get();
     }
 
-    /** Takes the directory, the megabytes of the state, the address, and that of the first member. */
+    /**
+     * Runs a member. The arguments are its data directory, the state's size in megabytes, its address, and the first
+     * member's address.
+     */
     public static void main(String[] arguments) {
         try {
             DiskMember member =
@@ -150,7 +155,7 @@ final class DiskMember implements StorageObserver {
             for (long due = System.nanoTime(); ; due += 1_000_000_000 / LOAD_STEPS_PER_SECOND) {
                 Thread.sleep(Math.max(0, (due - System.nanoTime()) / 1_000_000));
                 change(LOAD_MEGABYTES_PER_SECOND * ROWS_PER_MEGABYTE / LOAD_STEPS_PER_SECOND);
-                // A delay is not made up for by a burst.
+                // Limit how far the schedule can fall behind, so that a delay is not followed by a long burst.
                 due = Math.max(due, System.nanoTime() - 1_000_000_000);
             }
         } catch (InterruptedException e) {
@@ -187,12 +192,12 @@ final class DiskMember implements StorageObserver {
                 .sum();
     }
 
-    /** Stores each command under its first eight bytes. */
+    /** A state machine that stores each command as a row, keyed by its first eight bytes. */
     private static final class Rows extends RocksDbStateMachine<byte[], @Nullable Void> {
         final List<Long> pauses = new CopyOnWriteArrayList<>();
 
         @Override
-        @SuppressWarnings("NullAway") // It loses the nullness of the result through two levels of inheritance.
+        @SuppressWarnings("NullAway") // NullAway loses the result's nullness through inheritance.
         public @Nullable Void apply(byte[] row) {
             put(Arrays.copyOf(row, Long.BYTES), row);
             return null;

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * What the disk alone does: small writes at growing positions of a file whose blocks are there already, each followed by
- * an fdatasync, by one thread. That is the least that a log can do for one proposal.
+ * Measures the raw disk. One thread makes small sequential writes to a preallocated file, each followed by an
+ * fdatasync. This is the minimum work that a log must do for one proposal.
  */
 public final class DiskProbe {
     private static final int WRITE_BYTES = 512;
@@ -19,10 +19,10 @@ public final class DiskProbe {
     private DiskProbe() {}
 
     /**
-     * What was measured.
+     * The result of a disk measurement.
      *
-     * @param latencies of one write and its fdatasync
-     * @param nanos of all of them
+     * @param latencies the latency of each write with its fdatasync
+     * @param nanos the total duration
      */
     public record Syncs(LatencyHistogram latencies, long nanos) {
         /** The rate of the writes, each with its fdatasync. */
@@ -31,7 +31,7 @@ public final class DiskProbe {
         }
     }
 
-    /** Measures in a directory, for a second at most, and leaves nothing there. */
+    /** Measures the disk of a directory for at most one second, and deletes the temporary file afterward. */
     public static Syncs measure(Path directory) throws IOException {
         Path path = Files.createTempFile(directory, "probe", null);
         try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {

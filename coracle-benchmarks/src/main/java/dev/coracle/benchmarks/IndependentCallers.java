@@ -8,8 +8,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Callers that each make their next proposal when their last one is answered. One thread acts for all of them. Unlike a
- * {@link ClosedLoop}, they keep their number under way even if the answers come out of order, as those of many groups do.
+ * A load generator that simulates independent callers on one thread. Each caller sends its next proposal when its
+ * previous one completes. Unlike a {@link ClosedLoop}, it keeps the number in flight constant even if responses arrive
+ * out of order, as with many groups.
  */
 public final class IndependentCallers {
     private record Answer(long beginNanos, @Nullable Throwable failure) {}
@@ -19,14 +20,14 @@ public final class IndependentCallers {
     private final Consumer<Throwable> onFailure;
     private final BlockingQueue<Answer> answers;
 
-    /** The proposals whose answers have not been taken from {@link #answers}. */
+    /** The number of proposals whose responses have not yet been taken from {@link #answers}. */
     private int underWay;
 
     /**
-     * Creates callers with nothing under way.
+     * Creates a load generator with no proposals in flight.
      *
-     * @param propose makes one proposal; its future ends within some deadline
-     * @param onFailure gets the cause of each failure
+     * @param propose sends one proposal, whose future must complete within some deadline
+     * @param onFailure receives the cause of each failure
      */
     public IndependentCallers(int callers, Supplier<CompletableFuture<?>> propose, Consumer<Throwable> onFailure) {
         this.callers = callers;
@@ -35,7 +36,7 @@ public final class IndependentCallers {
         this.answers = new ArrayBlockingQueue<>(callers);
     }
 
-    /** Goes on for so long, and leaves the last proposals under way. */
+    /** Runs the load for {@code nanos} nanoseconds, and leaves the last proposals in flight. */
     public ClosedLoop.Result run(long nanos) throws InterruptedException {
         LatencyHistogram latencies = new LatencyHistogram();
         long failed = 0;
@@ -59,7 +60,7 @@ public final class IndependentCallers {
         return new ClosedLoop.Result(latencies, failed, now - begin);
     }
 
-    /** Waits for what is under way, and returns how many of those proposals failed. */
+    /** Waits for all proposals in flight, and returns how many of them failed. */
     public long drain() throws InterruptedException {
         long failed = 0;
         for (; underWay > 0; underWay--) {

@@ -3,11 +3,14 @@ package dev.coracle.benchmarks;
 import java.util.Arrays;
 
 /**
- * Counts durations in a fixed number of buckets, each less than a hundredth of its values wide. Longer durations than
- * an hour count as an hour.
+ * A histogram of durations with a fixed number of buckets and a relative error below 1%. Durations longer than an hour
+ * count as one hour.
  */
 public final class LatencyHistogram {
-    /** The buckets of each power of two; below twice this number every nanosecond has its own. */
+    /**
+     * The base-2 logarithm of the number of buckets per power of two. Very small durations get one bucket per
+     * nanosecond.
+     */
     private static final int SUB_BITS = 7;
 
     private static final long MOST_NANOS = 3_600_000_000_000L;
@@ -20,7 +23,7 @@ public final class LatencyHistogram {
         count++;
     }
 
-    /** Counts the durations of another histogram too. */
+    /** Adds all durations of another histogram to this one. */
     public void add(LatencyHistogram other) {
         Arrays.setAll(counts, bucket -> counts[bucket] + other.counts[bucket]);
         count += other.count;
@@ -32,10 +35,10 @@ public final class LatencyHistogram {
     }
 
     /**
-     * The duration that a part of all durations does not exceed, in nanoseconds: the upper end of its bucket. 0 if
-     * nothing was counted.
+     * Returns a quantile of the durations in nanoseconds, rounded up to the end of its bucket. Returns 0 if the
+     * histogram is empty.
      *
-     * @param part more than 0, at most 1
+     * @param part the quantile, greater than 0 and at most 1
      */
     public long quantile(double part) {
         long rank = (long) Math.ceil(part * count);
@@ -49,7 +52,7 @@ public final class LatencyHistogram {
         return 0;
     }
 
-    /** A bucket for each value of the highest bits: the shift grows by one with every power of two. */
+    /** Returns the bucket for a duration, which is determined by the duration's highest bits. */
     private static int bucket(long nanos) {
         int shift = shift(Long.SIZE - Long.numberOfLeadingZeros(nanos));
         return (shift << SUB_BITS) + (int) (nanos >>> shift);

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster of durable nodes in this process that talk over loopback, with the defaults that any cluster has. */
+/** An in-process cluster of durable nodes that communicate over loopback and use the default settings. */
 public final class LocalCluster implements AutoCloseable {
     private final List<Raft<byte[], @Nullable Void, Counter>> members = new CopyOnWriteArrayList<>();
     private boolean closed;
@@ -19,10 +19,10 @@ public final class LocalCluster implements AutoCloseable {
     public LocalCluster() {}
 
     /**
-     * Starts the nodes one after the other, each in a directory of its own below {@code directory}, the first as a
-     * cluster of one that the others join.
+     * Starts the nodes one at a time, each in its own subdirectory of {@code directory}. The first bootstraps the
+     * cluster, and the others join it.
      *
-     * @throws IllegalStateException if it is closed
+     * @throws IllegalStateException if this cluster is closed
      */
     public void start(int nodes, Path directory) throws StartException, StorageException {
         for (int number = 1; number <= nodes; number++) {
@@ -48,7 +48,7 @@ public final class LocalCluster implements AutoCloseable {
         return members;
     }
 
-    /** The member that leads. Waits, by a request, until there is one. */
+    /** Returns the leader. If there is none yet, waits for one by sending a request. */
     public Raft<byte[], @Nullable Void, Counter> leader() {
         while (true) {
             for (Raft<byte[], @Nullable Void, Counter> member : members) {
@@ -63,7 +63,7 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** The syncs of all logs so far. */
+    /** Returns the total number of log syncs of all members so far. */
     long syncs() {
         long sum = 0;
         for (Raft<byte[], @Nullable Void, Counter> member : members) {

@@ -6,14 +6,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Where the numbers come from.
+ * Describes the machine on which a benchmark ran.
  *
- * @param cores the processors that the JVM may use
- * @param maxHeapBytes the most that the JVM takes for its heap
- * @param jvm name and version
+ * @param cores the number of processors available to the JVM
+ * @param maxHeapBytes the JVM's maximum heap size
+ * @param jvm the JVM's name and version
  * @param system the operating system, its version and architecture
- * @param fileSystem the type of the file system of the logs
- * @param device what that file system is on
+ * @param fileSystem the type of the file system that holds the logs
+ * @param device the device of that file system
  */
 public record Machine(int cores, long maxHeapBytes, String jvm, String system, String fileSystem, String device) {
     /** This machine, with the file system that {@code directory} is on. */
@@ -28,7 +28,7 @@ public record Machine(int cores, long maxHeapBytes, String jvm, String system, S
                 store.name());
     }
 
-    /** Tells whether nothing is ever written to a disk there, so that a sync is no sync. */
+    /** Checks whether the file system is in memory, so that syncs cost nothing. */
     public boolean isInMemory() {
         return fileSystem.equals("tmpfs") || fileSystem.equals("ramfs");
     }

@@ -1,22 +1,22 @@
 package dev.coracle.benchmarks;
 
 /**
- * What one number of proposals in flight gave. Durations are in microseconds.
+ * The results for one number of proposals in flight. Durations are in microseconds.
  *
- * @param inFlight the proposals under way at any moment
- * @param proposals how many were answered
- * @param failed how many failed
- * @param proposalsPerSecond the rate of those that were answered
- * @param p50Micros what half of the latencies do not exceed
- * @param p99Micros what 99 of 100 do not exceed
- * @param p999Micros what 999 of 1,000 do not exceed
- * @param syncsPerThousand the syncs of all logs together for each 1,000 proposals
- * @param bytesPerThousand the bytes that all threads allocated for each 1,000 proposals, the client's included
- * @param rawSyncsPerSecond the rate of fdatasyncs alone, right before and after
- * @param rawP50Micros what half of those did not exceed
- * @param p50InRawSyncs the median latency in median fdatasyncs
- * @param proposalsPerRawSync the proposals that were answered in the time of one fdatasync
- * @param leaderChanged whether the leadership changed meanwhile, so that the numbers say little
+ * @param inFlight the number of concurrent proposals
+ * @param proposals the number of successful proposals
+ * @param failed the number of failed proposals
+ * @param proposalsPerSecond the rate of successful proposals
+ * @param p50Micros the median latency
+ * @param p99Micros the 99th percentile of latency
+ * @param p999Micros the 99.9th percentile of latency
+ * @param syncsPerThousand the syncs of all logs per 1,000 proposals
+ * @param bytesPerThousand the bytes allocated per 1,000 proposals by all threads, including the client
+ * @param rawSyncsPerSecond the rate of raw fdatasyncs, measured just before and after
+ * @param rawP50Micros the median latency of those raw fdatasyncs
+ * @param p50InRawSyncs the median latency divided by the median latency of a raw fdatasync
+ * @param proposalsPerRawSync the number of proposals completed in the time of one raw fdatasync
+ * @param leaderChanged whether the leader changed during the measurement, which makes the numbers unreliable
  */
 record Measurement(
         int inFlight,
@@ -33,7 +33,7 @@ record Measurement(
         double p50InRawSyncs,
         double proposalsPerRawSync,
         boolean leaderChanged) {
-    /** Puts together what was measured. */
+    /** Computes a measurement from the raw results of a run. */
     static Measurement of(
             int inFlight,
             ClosedLoop.Result result,

@@ -8,10 +8,10 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * One client whose proposals are due at given times, whether earlier ones are answered or not. A latency counts from when
- * the proposal was due until the client has seen the answer, so a stall counts for every proposal that it delays.
+ * An open-loop load generator, which sends proposals on a schedule without waiting for earlier responses. Latency is
+ * measured from a proposal's scheduled time, so a stall counts for every proposal that it delays.
  *
- * <p>The number under way is limited. Proposals beyond it wait in the schedule, which takes no memory.
+ * <p>The number of proposals in flight is limited. Further proposals are postponed, which takes no memory.
  */
 public final class OpenLoop {
     private record Flight(long dueNanos, CompletableFuture<?> answer) {}
@@ -23,11 +23,11 @@ public final class OpenLoop {
     private final Waiter waiter;
 
     /**
-     * A client with nothing under way.
+     * Creates a load generator with no proposals in flight.
      *
-     * @param gapNanos the time from one proposal to the next
-     * @param propose makes one proposal; its future ends within some deadline
-     * @param onFailure gets the cause of each failure
+     * @param gapNanos supplies the time from one proposal to the next
+     * @param propose sends one proposal, whose future must complete within some deadline
+     * @param onFailure receives the cause of each failure
      */
     public OpenLoop(
             LongSupplier gapNanos,
@@ -42,29 +42,29 @@ public final class OpenLoop {
         this.waiter = waiter;
     }
 
-    /** The gaps, in nanoseconds, between arrivals that are independent of each other: a Poisson process. */
+    /** Returns a supplier of the intervals, in nanoseconds, of a Poisson process with the given rate. */
     public static LongSupplier poisson(int perSecond, RandomGenerator random) {
         return () -> Math.round(random.nextExponential() * 1e9 / perSecond);
     }
 
     /**
-     * What came back.
+     * The result of a run.
      *
-     * @param latencies of the proposals that were answered
-     * @param failed the number of those that failed
-     * @param unsent the number of those that were due and were given up
-     * @param nanos from the beginning to the end of the time or, if that is later, to the last answer
+     * @param latencies the latencies of the successful proposals
+     * @param failed the number of failed proposals
+     * @param unsent the number of scheduled proposals that were never sent
+     * @param nanos the planned duration of the run, or the time until the last response if that is longer
      */
     public record Result(LatencyHistogram latencies, long failed, long unsent, long nanos) {
-        /** The rate of the proposals that were answered. */
+        /** Returns the number of successful proposals per second. */
         public double perSecond() {
             return latencies.count() * 1e9 / nanos;
         }
     }
 
     /**
-     * Makes the proposals that are due within so long, and waits for their answers. Those that are still not made when a
-     * tenth more of the time has passed are given up.
+     * Sends the proposals that are scheduled within {@code nanos} nanoseconds, and waits for their responses. Proposals
+     * that are still unsent after 10% of additional time are dropped.
      */
     public Result run(long nanos) throws InterruptedException {
         ArrayDeque<Flight> flights = new ArrayDeque<>();

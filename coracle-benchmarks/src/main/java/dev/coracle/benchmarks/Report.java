@@ -8,16 +8,16 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * All that a run finds out; it grows while it runs.
+ * The settings and results of a benchmark run. Measurements are added as the run proceeds.
  *
- * @param machine where it ran
- * @param nodes the members of the cluster, all in one process
+ * @param machine the machine on which the run took place
+ * @param nodes the number of members, all in one process
  * @param sizeBytes the size of a proposal
- * @param via who is asked
- * @param readPercent how many of a hundred were linearizable reads instead of proposals
- * @param warmUpSeconds how long each measurement ran before it counted
- * @param seconds how long it counted
- * @param measurements one for each number of proposals in flight
+ * @param via the members to which requests are sent
+ * @param readPercent the percentage of requests that are linearizable reads instead of proposals
+ * @param warmUpSeconds the warm-up time before each measurement
+ * @param seconds the duration of each measurement
+ * @param measurements one measurement for each number of proposals in flight
  */
 record Report(
         Machine machine,
@@ -30,10 +30,10 @@ record Report(
         List<Measurement> measurements) {
     private static final String HEAD = "%9s %12s %9s %9s %9s %10s %12s %11s %9s %9s %10s%n";
 
-    @SuppressWarnings("InlineFormatString") // Under its head, whose columns it must meet.
+    @SuppressWarnings("InlineFormatString") // Kept next to the header format, whose columns it must match.
     private static final String ROW = "%,9d %,12.0f %,9.0f %,9.0f %,9.0f %,10.1f %,12.0f %,11.0f %,9.0f %9.2f %10.2f%n";
 
-    /** Says where and how it is measured, and what the columns are. */
+    /** Prints the benchmark's setup and the table's header. */
     void printHead(PrintWriter out) {
         out.printf(
                 "%d nodes in one process over loopback, proposals of %,d bytes to %s, %d s after a warm-up of %d s%n",
@@ -77,7 +77,7 @@ record Report(
         out.flush();
     }
 
-    /** One line of the table. */
+    /** Prints one row of the table. */
     static void print(Measurement row, PrintWriter out) {
         out.printf(
                 Locale.ROOT,

@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The directory and the nodes of one run. Both are gone when it is closed. If the process is told to end before, the
- * nodes are stopped, which makes the run fail and close it.
+ * Owns the directory and the nodes of one benchmark run, and removes both when it is closed. If the JVM shuts down
+ * first, a hook stops the nodes, which makes the run fail and close this session.
  */
 public final class Session implements AutoCloseable {
     private static final int CLOSE_SECONDS = 20;
@@ -24,7 +24,7 @@ public final class Session implements AutoCloseable {
     private final Thread atExit = new Thread(this::interrupt, "coracle-bench-end");
     private volatile boolean interrupted;
 
-    /** @param directory everything below it is the session's, and deleted with it */
+    /** Creates a session that owns {@code directory}, and deletes it with all its contents when closed. */
     Session(Path directory) {
         this.directory = directory;
         Runtime.getRuntime().addShutdownHook(atExit);
@@ -38,7 +38,7 @@ public final class Session implements AutoCloseable {
         return cluster;
     }
 
-    /** Tells whether the process was told to end. */
+    /** Checks whether the JVM has begun to shut down, for example after Ctrl-C. */
     boolean isInterrupted() {
         return interrupted;
     }
@@ -70,7 +70,7 @@ public final class Session implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException e) {
-            // The process has just been told to end; nothing is left for the hook.
+            // The JVM is already shutting down, so the hook cannot be removed. It has nothing left to do.
             interrupted = true;
         }
     }
@@ -82,7 +82,7 @@ public final class Session implements AutoCloseable {
             try (Stream<Path> found = Files.walk(directory)) {
                 paths = new ArrayList<>(found.toList());
             }
-            // Parents come before their children.
+            // The walk lists parents before their children, so reverse the order for deletion.
             Collections.reverse(paths);
             for (Path path : paths) {
                 Files.delete(path);

@@ -3,11 +3,11 @@ package dev.coracle.benchmarks;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Who is asked to replicate. */
+/** Selects the members to which the benchmark sends its proposals. */
 enum Via {
-    /** The leader itself. */
+    /** Sends all proposals to the leader. */
     LEADER("the leader"),
-    /** All members in turn; those that do not lead forward. */
+    /** Sends proposals to all members round-robin. Followers forward them to the leader. */
     ANY("all members in turn");
 
     private final String text;
@@ -16,12 +16,12 @@ enum Via {
         this.text = text;
     }
 
-    /** The words for it in a sentence. */
+    /** Returns a description for use in the report. */
     String text() {
         return text;
     }
 
-    /** Reads the values of the option. */
+    /** Parses the value of the command-line option. */
     static final class Converter implements ITypeConverter<Via> {
         @Override
         public Via convert(String value) {

@@ -6,9 +6,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 
-/** The clock of a client that keeps a schedule, and its ways to wait. Tests give one that takes no time. */
+/** The clock and the waiting methods of a load generator. Tests substitute an implementation with simulated time. */
 public interface Waiter {
-    /** Real time. */
+    /** The implementation that uses real time. */
     Waiter REAL = new Waiter() {
         @Override
         public long nanoTime() {
@@ -25,7 +25,7 @@ public interface Waiter {
             try {
                 answer.get(nanos, TimeUnit.NANOSECONDS);
             } catch (ExecutionException | TimeoutException e) {
-                // The caller looks at the future.
+                // Ignore: the caller inspects the future itself.
             }
         }
     };
@@ -33,9 +33,9 @@ public interface Waiter {
     /** The time, as {@link System#nanoTime}. */
     long nanoTime();
 
-    /** Waits for so long, or less. */
+    /** Sleeps for at most {@code nanos} nanoseconds. */
     void sleep(long nanos);
 
-    /** Waits until a future has ended in any way, but no longer than so long. */
+    /** Waits until a future completes, normally or not, or until {@code nanos} nanoseconds have passed. */
     void await(Future<?> answer, long nanos) throws InterruptedException;
 }

@@ -24,20 +24,23 @@ import java.util.function.BooleanSupplier;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Appends to a log, one fdatasync a batch, beside a bare loop: the same number of bytes, encoded before, and an fdatasync,
- * into a file that is full of zeros as a prepared segment is. They take turns, a short round each, so that what the disk
- * does to one it does to the other; each turn gives a ratio, and the median of those counts.
+ * Compares appends to the write-ahead log, with one fdatasync per batch, against a bare loop. The bare loop writes the
+ * same number of pre-encoded bytes to a preallocated file and syncs it. The two alternate in short rounds, so that disk
+ * fluctuations affect both. The result is the median of the per-round ratios.
  *
- * <p>Only the calls of the log count, not what makes the entries. Segments are prepared between the rounds, as the log's
- * housekeeping does beside the appends, and so is a file for the bare loop.
+ * <p>Only the calls to the log are timed, not the creation of entries. Log segments and the bare loop's file are
+ * preallocated between rounds, as the log's background thread would do.
  *
- * <p>What of the difference is the log's own work, one without a disk tells, which gets the same batches.
+ * <p>A third log without a disk gets the same batches, to show how much of the difference is the log's own overhead.
  */
 final class WalAppends implements AutoCloseable {
     /** The size of an entry's data. */
     static final int ENTRY_BYTES = 128;
 
-    /** About what a segment begins with. So the batches of the bare loop lie across the pages of its file as the log's do. */
+    /**
+     * The approximate size of a segment header. The bare loop starts at this offset, so that its batches cross page
+     * boundaries as the log's do.
+     */
     private static final int HEAD_BYTES = 104;
 
     private static final long ROUND_NANOS = 100_000_000;
@@ -45,7 +48,7 @@ final class WalAppends implements AutoCloseable {
     private static final int BATCHES_FOR_ALLOCATION = 500;
     private static final int ZEROS = 1 << 20;
 
-    /** Adds up what the log says of its syncs. */
+    /** Sums the bytes that the log reports for its syncs. */
     private static final class Written implements StorageObserver {
         private long bytes;
 
@@ -56,15 +59,15 @@ final class WalAppends implements AutoCloseable {
     }
 
     /**
-     * What was measured. Rates are the medians of all rounds.
+     * The result of an append benchmark. Rates are the medians of all rounds.
      *
-     * @param entries the entries of a batch
-     * @param bytes what the log wrote for a batch
+     * @param entries the number of entries per batch
+     * @param bytes the bytes that the log wrote per batch
      * @param batchesPerSecond the log's rate
-     * @param barePerSecond the bare loop's
-     * @param ratio the median of the ratios of the two, turn by turn
-     * @param ownNanos what a batch takes without a disk
-     * @param allocatedBytes what the log's thread allocated for a batch
+     * @param barePerSecond the bare loop's rate
+     * @param ratio the median of the per-round ratios of the two rates
+     * @param ownNanos the time per batch without a disk
+     * @param allocatedBytes the bytes that the log's thread allocated per batch
      */
     record Result(
             int entries,
@@ -75,10 +78,10 @@ final class WalAppends implements AutoCloseable {
             double ownNanos,
             double allocatedBytes) {}
 
-    /** The rates of one turn. */
+    /** The rates of the log and of the bare loop in one round. */
     private record Turn(double log, double bare) {}
 
-    /** A log, and the batches that it gets. */
+    /** A log under test, with the generator of its batches. */
     private final class Log {
         private final WalLogStore store;
         private final Entry[] batch = new Entry[entries];
@@ -110,7 +113,7 @@ final class WalAppends implements AutoCloseable {
 
         void prepareSegments() {
             while (store.housekeeping().doWork(System.nanoTime()) > 0) {
-                // It says when all is done.
+                // The method's result shows when no work is left.
             }
         }
     }
@@ -127,7 +130,10 @@ final class WalAppends implements AutoCloseable {
     private ByteBuffer encoded = ByteBuffer.allocateDirect(0);
     private long position;
 
-    /** For batches of so many entries, in an empty directory, where files are of so many bytes. */
+    /**
+     * Sets up the benchmark in an empty directory, with {@code entries} entries per batch and files of
+     * {@code segmentBytes} bytes.
+     */
     WalAppends(Path directory, int entries, int segmentBytes) throws IOException, StorageException {
         this.entries = entries;
         this.bareBytes = segmentBytes;
@@ -145,7 +151,7 @@ final class WalAppends implements AutoCloseable {
                 barePath, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE);
     }
 
-    /** A new file, as each of the log's is. */
+    /** Preallocates a new file for the bare loop, because each of the log's segments is a new file too. */
     private void prepareBare() throws IOException {
         bare.close();
         bare = openBare();
@@ -156,7 +162,7 @@ final class WalAppends implements AutoCloseable {
         position = HEAD_BYTES;
     }
 
-    /** An empty log with the options that any node has, but for the size of its files. */
+    /** Opens an empty log with a node's default options, except for the segment size. */
     static WalLogStore openLog(Disk disk, Path directory, int segmentBytes, StorageObserver observer)
             throws IOException, StorageException {
         Files.createDirectories(directory);
@@ -171,11 +177,11 @@ final class WalAppends implements AutoCloseable {
     }
 
     /**
-     * Measures.
+     * Runs the benchmark.
      *
-     * @param warmUpNanos how long before it counts
-     * @param nanos how long it counts, both sides together
-     * @param stop asked after each turn whether to end at once
+     * @param warmUpNanos the warm-up time
+     * @param nanos the measurement time, for the log and the bare loop together
+     * @param stop checked after each round; true aborts the benchmark
      */
     Result measure(long warmUpNanos, long nanos, BooleanSupplier stop) throws IOException, StorageException {
         turns(warmUpNanos, stop);
@@ -200,7 +206,7 @@ final class WalAppends implements AutoCloseable {
         return values.length % 2 == 1 ? values[middle] : (values[middle - 1] + values[middle]) / 2;
     }
 
-    /** As many turns as fit, at least one. */
+    /** Runs as many rounds as fit into {@code nanos}, but at least one. */
     private List<Turn> turns(long nanos, BooleanSupplier stop) throws IOException, StorageException {
         int count = (int) Math.max(1, nanos / (2 * ROUND_NANOS));
         List<Turn> turns = new ArrayList<>();
@@ -210,7 +216,7 @@ final class WalAppends implements AutoCloseable {
             }
             log.prepareSegments();
             prepareBare();
-            // Who is second may profit or suffer from what the first one left.
+            // Alternate the order, because whichever runs second may be affected by the first.
             boolean logFirst = i % 2 == 0 || encoded.capacity() == 0;
             double logRate = logFirst ? logRound() : 0;
             double bareRate = bareRound();
@@ -261,7 +267,7 @@ final class WalAppends implements AutoCloseable {
         return nanos;
     }
 
-    /** The median of a few rounds without a disk. */
+    /** Returns the time per batch without a disk, as the median of a few rounds. */
     private double ownNanos() throws StorageException {
         double[] nanos = new double[OWN_ROUNDS];
         for (int i = 0; i < OWN_ROUNDS; i++) {
@@ -277,7 +283,7 @@ final class WalAppends implements AutoCloseable {
         return median(nanos);
     }
 
-    /** The median: now and then the log's index grows, as memory that is kept must. */
+    /** Returns the bytes allocated per batch. Uses the median, to exclude the occasional growth of the log's index. */
     private double allocation() throws StorageException {
         log.prepareSegments();
         double[] bytes = new double[BATCHES_FOR_ALLOCATION];

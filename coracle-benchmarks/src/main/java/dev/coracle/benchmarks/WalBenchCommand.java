@@ -17,8 +17,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * The command {@code bench wal}: the log alone, beside what disk and checksum alone do. All it writes is below one new
- * directory, which it deletes at the end, also when it is interrupted.
+ * The {@code bench wal} command, which compares the write-ahead log with raw disk writes and raw checksumming. All
+ * files go into one new directory, which is deleted at the end, even after an interrupt.
  */
 @Command(
         name = "wal",
@@ -79,7 +79,7 @@ final class WalBenchCommand implements Callable<Integer> {
     @Option(names = "--json", paramLabel = "FILE", description = "Writes everything that was found out to this file.")
     private @Nullable Path json;
 
-    /** Made by picocli, which sets the options. */
+    /** Creates the command. Picocli sets its options. */
     WalBenchCommand() {}
 
     @Override

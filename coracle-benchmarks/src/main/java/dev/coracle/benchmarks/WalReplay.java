@@ -24,11 +24,14 @@ import java.util.stream.DoubleStream;
 import java.util.zip.CRC32C;
 
 /**
- * Replays a log from the page cache as opening it does ({@link WalVerify}: the same rules, and nothing written), in turns
- * with a read of the same files in large pieces that computes a CRC-32C and nothing else.
+ * Compares replaying a log from the page cache with just reading its files in large chunks and computing a CRC-32C. The
+ * two alternate. The replay uses {@link WalVerify}, which applies the same rules as opening the log but writes nothing.
  */
 final class WalReplay {
-    /** So many segments are full, and one nearly: what follows the last record of the log is read, too. */
+    /**
+     * The number of full segments in the log. One more is nearly full, so that the unused space after the last record
+     * is read too.
+     */
     private static final int FULL_SEGMENTS = 3;
 
     private static final double LAST_SEGMENT_PART = 0.9;
@@ -39,7 +42,7 @@ final class WalReplay {
 
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-    /** How long the segments of a log are. */
+    /** Tracks the number of full segments, and the size of the last one. */
     private static final class Segments implements StorageObserver {
         private int full;
         private long lastBytes;
@@ -57,16 +60,16 @@ final class WalReplay {
     }
 
     /**
-     * What was measured: medians of all passes.
+     * The result of a replay benchmark, as medians of all passes.
      *
      * @param entryBytes the size of an entry's data
-     * @param records how many there are
-     * @param logBytes the size of the files
-     * @param nanosPerRecord how long the replay took for each record
-     * @param processorNanosPerRecord how long of that its thread had a processor
-     * @param megabytesPerSecond the replay's rate
-     * @param checksumMegabytesPerSecond the rate of reading and the checksum alone
-     * @param ratio the median of the ratios of the two, pass by pass
+     * @param records the number of records
+     * @param logBytes the total size of the files
+     * @param nanosPerRecord the elapsed replay time per record
+     * @param processorNanosPerRecord the CPU time of the replay per record
+     * @param megabytesPerSecond the replay's throughput
+     * @param checksumMegabytesPerSecond the throughput of only reading and checksumming
+     * @param ratio the median of the per-pass ratios of the two throughputs
      */
     record Result(
             int entryBytes,
@@ -85,7 +88,7 @@ final class WalReplay {
     private final List<Path> files;
     private long logBytes;
 
-    /** Writes a log of entries of one size in an empty directory, where files are of so many bytes. */
+    /** Writes the log to replay into an empty directory, with the given entry size and segment size. */
     WalReplay(Path directory, int entryBytes, int segmentBytes) throws IOException, StorageException {
         this.directory = directory;
         this.entryBytes = entryBytes;
@@ -117,11 +120,11 @@ final class WalReplay {
     }
 
     /**
-     * Measures.
+     * Runs the benchmark.
      *
-     * @param warmUpNanos how long before it counts
-     * @param nanos how long it counts, both sides together
-     * @param stop asked after each pass whether to end at once
+     * @param warmUpNanos the warm-up time
+     * @param nanos the measurement time, for the replay and the checksum pass together
+     * @param stop checked after each pass; true aborts the benchmark
      */
     Result measure(long warmUpNanos, long nanos, BooleanSupplier stop) throws IOException {
         passes(warmUpNanos, stop);
@@ -144,7 +147,10 @@ final class WalReplay {
         return WalAppends.median(values.toArray());
     }
 
-    /** The nanoseconds of a replay, of a pass that only computes checksums, and of the replay's processor. */
+    /**
+     * Runs passes, and returns three times in nanoseconds for each: the replay, the checksum-only read, and the
+     * replay's CPU time.
+     */
     private List<long[]> passes(long nanos, BooleanSupplier stop) throws IOException {
         List<long[]> passes = new ArrayList<>();
         long end = System.nanoTime() + nanos;

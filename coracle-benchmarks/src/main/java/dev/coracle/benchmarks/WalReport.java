@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * All that a run finds out about the log; it grows while it runs.
+ * The settings and results of a write-ahead log benchmark. Results are added as the run proceeds.
  *
- * @param machine where it ran
- * @param loadAtStart the system's load average when it began, less than 0 if it is unknown
- * @param segmentBytes the size of the files
- * @param warmUpSeconds how long each measurement ran before it counted
- * @param seconds how long it counted
- * @param appends one for each size of a batch
- * @param replays one for each size of a record
+ * @param machine the machine on which the run took place
+ * @param loadAtStart the system's load average at the start, or a negative value if it is unknown
+ * @param segmentBytes the size of a segment file
+ * @param warmUpSeconds the warm-up time before each measurement
+ * @param seconds the duration of each measurement
+ * @param appends one result for each batch size
+ * @param replays one result for each record size
  */
 record WalReport(
         Machine machine,
@@ -26,29 +26,35 @@ record WalReport(
         int seconds,
         List<WalAppends.Result> appends,
         List<WalReplay.Result> replays) {
-    /** The least part of the bare loop's rate. */
+    /** The target for appends: the minimum ratio of the log's rate to the bare loop's rate. */
     private static final double APPEND_RATIO = 0.9;
 
-    /** The most nanoseconds for a small record, and the least part of the checksum's rate for a large one. */
+    /**
+     * The target for replaying small records: the maximum nanoseconds per record. Large records have a ratio as their
+     * target instead.
+     */
     private static final double SMALL_RECORD_NANOS = 100;
 
     private static final double LARGE_RECORD_RATIO = 0.5;
 
-    /** What the log may allocate for each entry beside what it takes for a batch: places of its index now and then. */
+    /**
+     * The target for allocation: the maximum bytes per entry beyond the fixed cost of a batch. It allows for the growth
+     * of the log's index.
+     */
     private static final double ENTRY_ALLOCATION = 1;
 
     private static final int PERCENT = 100;
     private static final String APPEND_HEAD = "%9s %8s %10s %10s %9s %8s %7s %10s %11s %9s %7s%n";
 
-    @SuppressWarnings("InlineFormatString") // Under its head, whose columns it must meet.
+    @SuppressWarnings("InlineFormatString") // Kept next to the header format, whose columns it must match.
     private static final String APPEND_ROW = "%,9d %,8d %,10.0f %,10.0f %7.1f %% %8s %7s %,10.1f %,11.0f %9s %7s%n";
 
     private static final String REPLAY_HEAD = "%9s %10s %9s %10s %8s %7s %9s %9s %10s %8s %7s%n";
 
-    @SuppressWarnings("InlineFormatString") // Under its head, whose columns it must meet.
+    @SuppressWarnings("InlineFormatString") // Kept next to the header format, whose columns it must match.
     private static final String REPLAY_ROW = "%,9d %,10d %,9.1f %,10.1f %8s %7s %,9.0f %,9.0f %8.1f %% %8s %7s%n";
 
-    /** Says where and how it is measured. */
+    /** Prints the machine and the benchmark's settings. */
     void printHead(PrintWriter out) {
         out.printf(
                 Locale.ROOT,
@@ -67,7 +73,7 @@ record WalReport(
         out.println();
     }
 
-    /** Says what the columns of the appends are. */
+    /** Prints the header of the table of appends. */
     static void printAppendHead(PrintWriter out) {
         out.printf(
                 "Entries of %d bytes, one fdatasync a batch; in turns with a bare loop of writes and fdatasyncs; own work"
@@ -102,7 +108,7 @@ record WalReport(
         out.flush();
     }
 
-    /** Adds a line. */
+    /** Records an append result, and prints it as a table row. */
     void add(WalAppends.Result row, PrintWriter out) {
         appends.add(row);
         WalAppends.Result first = appends.get(0);
@@ -125,7 +131,7 @@ record WalReport(
         out.flush();
     }
 
-    /** Says what the columns of the replays are. */
+    /** Prints the header of the table of replays. */
     static void printReplayHead(PrintWriter out) {
         out.printf("%nReplay from the page cache; in turns with reading the same files and their CRC-32C alone%n%n");
         out.printf(REPLAY_HEAD, "bytes", "", "ns", "of them", "", "", "MB", "CRC-32C", "replay in", "", "");
@@ -145,7 +151,7 @@ record WalReport(
         out.flush();
     }
 
-    /** Adds a line. */
+    /** Records a replay result, and prints it as a table row. */
     void add(WalReplay.Result row, PrintWriter out) {
         replays.add(row);
         boolean small = row.entryBytes() == WalBenchCommand.SMALL_RECORD;

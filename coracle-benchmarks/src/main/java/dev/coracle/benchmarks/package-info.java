@@ -1,4 +1,4 @@
-/** Benchmarks whose numbers are ratios to what the disk alone does in the same run. */
+/** Benchmarks that report their results relative to the raw disk's performance in the same run. */
 @NullMarked
 package dev.coracle.benchmarks;
 

@@ -13,23 +13,26 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What a log may hold after a crash, by the words of {@link dev.coracle.node.LogStore} alone: what it was after some
- * record that was appended at or behind the last one that was synced.
+ * A model of what a log may contain after a crash, based only on the contract of {@link dev.coracle.node.LogStore}. The
+ * log must contain a prefix of the appended records that includes all synced records.
  */
 public final class LogModel {
-    /** An appended record; one of the three is there. */
+    /** An appended record. Exactly one of the three components is present. */
     private record Appended(Optional<Entry> entry, Optional<HardState> state, Optional<SnapshotMetadata> snapshot) {}
 
-    /** What the last opening found, and what was appended since, of which the first ones are synced. */
+    /**
+     * The state that the log recovered when it was last opened. {@code appended} holds the records added since, of
+     * which the first {@code synced} are durable.
+     */
     private Recovered start = new Recovered(HardState.EMPTY, SnapshotMetadata.EMPTY, List.of());
 
     private final List<Appended> appended = new ArrayList<>();
     private int synced;
 
-    /** An empty log. */
+    /** Creates the model of an empty log. */
     public LogModel() {}
 
-    /** Entries were appended, then a state unless empty. */
+    /** Records that entries were appended, followed by the hard state unless it is empty. */
     public void append(HardState state, List<Entry> entries) {
         for (Entry entry : entries) {
             appended.add(new Appended(Optional.of(entry), Optional.empty(), Optional.empty()));
@@ -39,12 +42,15 @@ public final class LogModel {
         }
     }
 
-    /** The record of a snapshot was appended. */
+    /** Records that a snapshot record was appended. */
     public void appendSnapshot(SnapshotMetadata metadata) {
         appended.add(new Appended(Optional.empty(), Optional.empty(), Optional.of(metadata)));
     }
 
-    /** A sync ended. It need not make states durable in which only the commit is new, unless that commits a snapshot. */
+    /**
+     * Records that a sync has completed. A sync may skip a hard state that only advances the commit index, unless that
+     * commits a snapshot.
+     */
     public void sync() {
         HardState before = state(synced);
         for (Appended record : appended.subList(synced, appended.size())) {
@@ -59,19 +65,19 @@ public final class LogModel {
         }
     }
 
-    /** The file of a snapshot is lost, so that it is as if it had not been appended. */
+    /** Records that a snapshot's file was lost, so that its record is treated as never appended. */
     public void forgetSnapshot(SnapshotMetadata metadata) {
         int before = appended.size();
         appended.removeIf(record -> record.snapshot().filter(metadata::equals).isPresent());
         synced -= before - appended.size();
     }
 
-    /** The log was closed, which makes all of it durable. */
+    /** Records that the log was closed, which makes all its records durable. */
     public void close() {
         synced = appended.size();
     }
 
-    /** What may be found, in the order of the records: the first is what must be there. */
+    /** Returns all states that a recovery may find, from the shortest allowed prefix of the records to the longest. */
     public List<Recovered> allowed() {
         List<Recovered> allowed = new ArrayList<>();
         for (int count = synced; count <= appended.size(); count++) {
@@ -80,7 +86,7 @@ public final class LogModel {
         return allowed;
     }
 
-    /** Fails unless this may be found, and begins with it. */
+    /** Asserts that {@code found} is an allowed result of a recovery, and makes it the model's new starting state. */
     public void recover(Recovered found) {
         assertThat(allowed()).contains(found);
         start = found;
@@ -88,17 +94,17 @@ public final class LogModel {
         synced = 0;
     }
 
-    /** The entries of the log as it was appended. */
+    /** Returns the log's entries by index, including those that are not synced yet. */
     public NavigableMap<Long, Entry> entries() {
         return entries(appended.size());
     }
 
-    /** The newest committed snapshot of the log as it was appended. */
+    /** Returns the index of the newest committed snapshot, taking unsynced records into account. */
     public long newestSnapshot() {
         return newestSnapshot(appended.size(), state(appended.size()).commit());
     }
 
-    /** What would be found if exactly the first {@code count} records were there. */
+    /** Returns the state that a recovery would find if exactly the first {@code count} records survived. */
     private Recovered expected(int count) {
         HardState state = state(count);
         long snapshot = newestSnapshot(count, state.commit());
@@ -135,7 +141,8 @@ public final class LogModel {
         long commit = state(count).commit();
         NavigableMap<Long, Entry> entries = new TreeMap<>();
         start.entries().forEach(entry -> entries.put(entry.index(), entry));
-        // A snapshot that replaces the log does so if it is committed in the end. Else what continues it goes with it.
+        // A snapshot replaces the log only if it ends up committed. Otherwise it is dropped, along with the entries
+        // that follow it.
         long lost = 0;
         for (Appended record : appended.subList(0, count)) {
             if (record.entry().isPresent()) {

@@ -28,11 +28,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /**
- * What every {@link LogStore} promises to the node, whatever it is made of. What a crash leaves is for each to test in
- * its own way: here the store is opened again after it was synced and closed.
+ * The contract tests that every {@link LogStore} implementation must pass. They reopen the store only after a sync and
+ * a clean close, so each implementation must test crash recovery itself.
  */
 public abstract class LogStoreContract {
-    /** The group of all tests but that of several groups. */
+    /** The group ID that all single-group tests use. */
     protected static final long GROUP = 0;
 
     private static final long OTHER_GROUP = 5;
@@ -40,23 +40,23 @@ public abstract class LogStoreContract {
     private static final int PATIENCE_SECONDS = 60;
 
     /**
-     * Opens the test's store, which is empty the first time, and then holds what was synced before the one that was
-     * opened last was closed. An entry must have place for some ten thousand bytes, and not for more than some millions.
+     * Opens the store under test. It is empty the first time, and afterward contains what was synced before it was last
+     * closed. Its maximum entry size must be between a few tens of kilobytes and a few megabytes.
      */
     protected abstract LogStore open() throws StorageException;
 
-    /** The snapshots beside it. */
+    /** Returns the snapshot store that belongs to the log store under test. */
     protected abstract SnapshotStore snapshots() throws StorageException;
 
-    /** Tells whether it holds several groups; otherwise it must refuse all but {@link #GROUP}. */
+    /** Returns whether the store supports several groups. If not, it must refuse every group except {@link #GROUP}. */
     protected abstract boolean holdsSeveralGroups();
 
-    /** Tells whether it implements {@link LogStore#retainedTerms}, which is optional. */
+    /** Returns whether the store implements the optional method {@link LogStore#retainedTerms}. */
     protected boolean retainsEntries() {
         return false;
     }
 
-    /** For the implementations' tests. */
+    /** Creates the test. Called by the subclass for each implementation. */
     protected LogStoreContract() {}
 
     private Recovered recovered() throws StorageException {
@@ -188,7 +188,7 @@ public abstract class LogStoreContract {
         save(snapshot(5, 1));
         try (LogStore store = openAndRecover()) {
             store.append(GROUP, state(1, 1, 4), entries(1, 1, 6, 10));
-            // 3 has no snapshot, and 5 is not committed.
+            // Index 3 has no snapshot file, and index 5 is not committed.
             for (long index = 2; index <= 5; index++) {
                 store.appendSnapshot(GROUP, snapshot(index, 1));
             }
@@ -511,7 +511,8 @@ public abstract class LogStoreContract {
             List<Future<Void>> results = List.of(readers.submit(reading), readers.submit(reading));
             long term = 1;
             for (long next = 1; next <= last; ) {
-                // What was synced and told stays; what is behind it is replaced before any reader is told.
+                // Entries that were synced and announced to the readers never change. Later entries are overwritten
+                // before they are announced.
                 store.append(GROUP, state(term, 1, 0), entries(term, next, next + 9, 300));
                 store.append(GROUP, HardState.EMPTY, entries(term, next + 2, next + 4, 300));
                 store.sync();
@@ -519,7 +520,7 @@ public abstract class LogStoreContract {
                 term += next % 50 == 1 ? 1 : 0;
                 synced.set(next - 1);
                 if (next == last / 2 + 1) {
-                    // A reader that failed never comes here, and says why below.
+                    // Ignore a timeout: a reader that has failed never arrives here, and its failure is reported below.
                     var unused = bothRead.await(PATIENCE_SECONDS, TimeUnit.SECONDS);
                 }
             }
@@ -545,7 +546,7 @@ public abstract class LogStoreContract {
         return found.size();
     }
 
-    // ---- limits, groups, the end
+    // ---- limits, multiple groups and closing
 
     @Test
     void anEntryOfTheGreatestLengthIsTakenAndALongerOneRefusedBeforeAnythingIsWritten() throws StorageException {

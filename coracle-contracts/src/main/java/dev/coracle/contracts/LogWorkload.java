@@ -16,9 +16,9 @@ import java.util.NavigableMap;
 import java.util.Random;
 
 /**
- * Random work on a log as a node does it, which a {@link LogModel} keeps track of: entries that follow and that replace
- * others, terms, votes, commits, snapshots of its own and received ones. Survives the store: {@link #recover} asks
- * whether what the next one finds is allowed, and goes on from there.
+ * Performs random log operations like those of a Raft node, and tracks them in a {@link LogModel}. It appends and
+ * overwrites entries, changes the term, vote and commit index, and adds local and received snapshots. The workload
+ * outlives a store: {@link #recover} checks what a reopened store contains, and continues from there.
  */
 public final class LogWorkload {
     /** Writes snapshots. */
@@ -33,20 +33,23 @@ public final class LogWorkload {
     private final SnapshotSaver snapshots;
     private final LogModel model = new LogModel();
 
-    /** A snapshot that the leader sent and that a crash took, which it would send again. */
+    /**
+     * The latest snapshot received from the leader. If a crash loses it, the workload receives it again, as from a real
+     * leader.
+     */
     private SnapshotMetadata received = SnapshotMetadata.EMPTY;
 
     private HardState state = HardState.EMPTY;
     private long lastIndex;
 
-    /** Work on an empty log. */
+    /** Creates a workload for an empty log. */
     public LogWorkload(Random random, long group, SnapshotSaver snapshots) {
         this.random = random;
         this.group = group;
         this.snapshots = snapshots;
     }
 
-    /** Recovers a store that was just opened, and fails if it does not hold what it may. */
+    /** Recovers a newly opened store, and fails if the model does not allow its contents. */
     public void recover(LogStore store) throws StorageException {
         Recovered found = Recovered.of(store, group);
         model.recover(found);
@@ -54,7 +57,7 @@ public final class LogWorkload {
         lastIndex = found.snapshot().index() + found.entries().size();
     }
 
-    /** Does something. */
+    /** Performs one random operation on the store. */
     public void work(LogStore store) throws StorageException, IOException {
         if (received.index() > lastIndex) {
             receiveSnapshot(store);
@@ -119,7 +122,7 @@ public final class LogWorkload {
         if (state.commit() == oldest) {
             return;
         }
-        // The term is that of the entry, as a state machine knows it.
+        // Use the term of the entry at the snapshot's index, as a state machine would.
         NavigableMap<Long, Entry> entries = model.entries();
         long index = oldest + 1 + random.nextInt((int) (state.commit() - oldest));
         SnapshotMetadata metadata =

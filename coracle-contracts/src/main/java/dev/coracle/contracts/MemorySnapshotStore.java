@@ -15,13 +15,13 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Snapshots in memory. What is not committed is not there. */
+/** An in-memory snapshot store. A snapshot becomes visible only when it is committed. */
 public class MemorySnapshotStore implements SnapshotStore {
     private record Stored(SnapshotMetadata metadata, Bytes data) {}
 
     private final Map<EntryId, Stored> stored = new ConcurrentHashMap<>();
 
-    /** Stores one. */
+    /** Stores a snapshot as committed. */
     public void put(SnapshotMetadata metadata, byte[] data) {
         stored.put(metadata.id(), new Stored(metadata, Bytes.of(data)));
     }
@@ -70,7 +70,7 @@ public class MemorySnapshotStore implements SnapshotStore {
 
             @Override
             public InputStream data() {
-                // As a file does: from the beginning each time.
+                // Like a file, each new stream reads from the beginning.
                 return read(found.data.array());
             }
 
@@ -79,7 +79,7 @@ public class MemorySnapshotStore implements SnapshotStore {
         };
     }
 
-    /** How the data is read; a place for disturbances. */
+    /** Opens a stream over a snapshot's data. Tests override this method to inject faults. */
     protected InputStream read(byte[] data) {
         return new ByteArrayInputStream(data);
     }

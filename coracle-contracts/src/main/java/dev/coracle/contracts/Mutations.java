@@ -6,18 +6,19 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Real bytes with some changed, cut out or put in, for whoever reads what others wrote: it must end in a value or in the
- * declared complaint, soon, and without more memory than the bytes can justify. Equal seeds give equal bytes.
+ * A simple fuzzer for decoders. It changes, removes or inserts bytes in valid input, and checks that the decoder either
+ * returns a value or rejects the input in its documented way, without allocating too much memory. The same seed
+ * produces the same inputs.
  */
 public final class Mutations {
-    /** What is done with bytes: read, and maybe refused. */
+    /** The decoder under test. */
     @FunctionalInterface
     public interface Reader {
         /**
-         * Reads bytes that may be damaged; maybe several times the same.
+         * Decodes bytes that may be damaged. May be called several times with the same bytes.
          *
-         * @return whether they were taken; false if they were refused in the way that was agreed
-         * @throws Exception if something else happened
+         * @return true if the bytes were accepted; false if they were rejected in the documented way
+         * @throws Exception if decoding failed in any other way
          */
         boolean read(byte[] bytes) throws Exception;
     }
@@ -31,7 +32,7 @@ public final class Mutations {
     private final long seed;
     private final Random random;
 
-    /** Prints its seed. */
+    /** Creates a fuzzer, and prints its seed. */
     public Mutations(String what, long seed) {
         this.what = what;
         this.seed = seed;
@@ -39,12 +40,12 @@ public final class Mutations {
         System.out.println("mutations of " + what + ", seed " + seed);
     }
 
-    /** The source of chance, for samples. */
+    /** Returns this fuzzer's random number generator, for generating sample inputs. */
     public Random random() {
         return random;
     }
 
-    /** The same bytes with one to three changes. */
+    /** Returns a copy of the valid input with one to three random changes. */
     public byte[] mutated(byte[] sound) {
         byte[] bytes = sound.clone();
         for (int n = 1 + random.nextInt(3); n > 0; n--) {
@@ -61,10 +62,10 @@ public final class Mutations {
     }
 
     /**
-     * Has mutations of one sample read, again and again.
+     * Passes a valid sample to the reader, followed by random mutations of it, for {@code rounds} inputs in total.
      *
-     * @param most how many bytes of memory reading it may cost
-     * @throws AssertionError with the bytes, if it costs more or something else than a refusal happens
+     * @param most the maximum number of bytes that one read may allocate
+     * @throws AssertionError if a read allocates more or throws; the message includes the input
      */
     public void read(byte[] sound, int rounds, long most, Reader reader) {
         for (int round = 0; round < rounds; round++) {
@@ -80,7 +81,7 @@ public final class Mutations {
                     throw failure(round, bytes, e.toString(), e);
                 }
                 cost = THREADS.getCurrentThreadAllocatedBytes() - before;
-                // What is done for the first time also loads classes.
+                // Retry if too much was allocated, because the first execution of a code path also loads classes.
             } while (cost > most && ++attempts < ATTEMPTS);
             if (cost > most) {
                 throw failure(round, bytes, "it cost " + cost + " bytes of memory, more than " + most, null);
@@ -102,7 +103,7 @@ public final class Mutations {
         if (random.nextBoolean()) {
             random.nextBytes(more);
         } else {
-            // What a length looks like that promises a lot.
+            // Insert bytes that decode as a huge length field.
             Arrays.fill(more, (byte) (random.nextBoolean() ? 0xff : 0x7f));
         }
         return more;

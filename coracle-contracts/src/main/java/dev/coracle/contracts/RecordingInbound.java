@@ -11,27 +11,27 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** Keeps what a transport hands in; takes nothing while its gate is closed. */
+/** Records everything that a transport delivers. After {@link #fill}, it refuses messages as a full queue would. */
 public final class RecordingInbound implements Transport.Inbound {
-    /** The context of a heartbeat that only asks whether somebody is there. */
+    /** The context that marks a heartbeat as a connectivity probe. */
     public static final Bytes GREETING = Bytes.of((byte) 'h', (byte) 'i');
 
-    /** The longest that a test waits for something that must happen. */
+    /** The maximum time that a test waits for an expected event. */
     public static final long PATIENCE_SECONDS = 30;
 
-    /** What the transport said about a snapshot. */
+    /** The outcome of a snapshot transfer, as reported by the transport. */
     public record SnapshotResult(long peer, boolean failed) {}
 
-    /** What came beside the messages. */
+    /** A note, which is a small non-Raft message between members. */
     public record Note(long group, long from, String text) {}
 
-    /** Greetings, which tests send until there is a connection. */
+    /** The received connectivity probes, which tests send until a connection is established. */
     public final BlockingQueue<Message> greetings = new LinkedBlockingQueue<>();
 
-    /** Everything else. */
+    /** The received Raft messages, except connectivity probes. */
     public final BlockingQueue<Message> messages = new LinkedBlockingQueue<>();
 
-    /** What came beside them. */
+    /** The received notes. */
     public final BlockingQueue<Note> notes = new LinkedBlockingQueue<>();
 
     /** Peers that could not be reached. */
@@ -40,7 +40,7 @@ public final class RecordingInbound implements Transport.Inbound {
     /** Peers that refused a connection after a working one had closed. */
     public final BlockingQueue<Long> refusing = new LinkedBlockingQueue<>();
 
-    /** How sending snapshots ended. */
+    /** The outcomes of outgoing snapshot transfers. */
     public final BlockingQueue<SnapshotResult> snapshots = new LinkedBlockingQueue<>();
 
     private volatile boolean full;
@@ -75,28 +75,28 @@ public final class RecordingInbound implements Transport.Inbound {
         snapshots.add(new SnapshotResult(peer, failed));
     }
 
-    /** Takes nothing from now on. */
+    /** Starts refusing all messages, as if the queue were full. */
     public void fill() {
         refusals = new CountDownLatch(3);
         full = true;
     }
 
-    /** Waits until something was refused a few times. */
+    /** Waits until three deliveries have been refused. */
     public void awaitRefusals() throws InterruptedException {
         assertThat(refusals.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
     }
 
-    /** Takes everything again. */
+    /** Starts accepting messages again. */
     public void makeRoom() {
         full = false;
     }
 
-    /** The next message, waited for. */
+    /** Waits for the next message, and returns it. */
     public Message next() throws InterruptedException {
         return next(messages);
     }
 
-    /** The next of a queue, waited for. */
+    /** Waits for the next element of a queue, and returns it. Fails the test on a timeout. */
     public static <T> T next(BlockingQueue<T> queue) throws InterruptedException {
         T value = queue.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
         assertThat(value).as("nothing came within %d s", PATIENCE_SECONDS).isNotNull();

@@ -11,14 +11,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a store recovers, and all entries that it then reads.
+ * The state that a log store recovers for a group, together with all its entries.
  *
- * @param hardState the hard state
- * @param snapshot the snapshot that the log begins behind
- * @param entries the entries behind it
+ * @param hardState the recovered hard state
+ * @param snapshot the snapshot after which the log begins
+ * @param entries the entries that follow the snapshot
  */
 public record Recovered(HardState hardState, SnapshotMetadata snapshot, List<Entry> entries) {
-    /** Recovers a group. */
+    /** Recovers a group from a store, and reads all its entries. */
     public static Recovered of(LogStore store, long group) throws StorageException {
         return read(store, group, store.recover(group));
     }
@@ -39,7 +39,10 @@ public record Recovered(HardState hardState, SnapshotMetadata snapshot, List<Ent
         return new Recovered(found.hardState(), found.snapshot(), List.copyOf(entries));
     }
 
-    /** Reads the entries up to the snapshot that a store offers, and checks them against its terms and the snapshot. */
+    /**
+     * Reads the entries that a store has retained up to its snapshot, and checks them against the store's reported
+     * terms and the snapshot.
+     */
     static List<Entry> retained(LogStore store, long group, LogStore.Recovered found) throws StorageException {
         List<EntryId> offered = store.retainedTerms(group);
         EntryId snapshot = found.snapshot().id();
@@ -63,7 +66,7 @@ public record Recovered(HardState hardState, SnapshotMetadata snapshot, List<Ent
         List<Entry> entries = new ArrayList<>();
         long next = first;
         while (next <= last) {
-            // In pages of some entries, so that reading on is part of every test.
+            // Read in small pages, so that every test also exercises paging.
             List<Entry> page = store.read(group, next, last + 1, 500);
             for (Entry entry : page) {
                 if (entry.index() != next) {

@@ -12,19 +12,19 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Short words for what tests put into a log. */
+/** Concise factory methods for the entries, hard states and snapshots that tests put into a log. */
 public final class Samples {
     /** The configuration of every {@link #snapshot}. */
     public static final ConfState VOTERS = ConfState.ofVoters(1L, 2L, 3L);
 
     private Samples() {}
 
-    /** An entry with a text. */
+    /** Returns an entry whose data is the given text. */
     public static Entry entry(long term, long index, String data) {
         return new Entry(term, index, EntryType.NORMAL, data.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** An entry with so many bytes, which depend on its index. */
+    /** Returns an entry with {@code size} bytes of data, which are derived from its index. */
     public static Entry entry(long term, long index, int size) {
         byte[] data = new byte[size];
         for (int i = 0; i < size; i++) {
@@ -42,12 +42,12 @@ public final class Samples {
         return entries;
     }
 
-    /** A hard state. */
+    /** Returns a hard state with the given term, vote and commit index. */
     public static HardState state(long term, long vote, long commit) {
         return new HardState(term, vote, commit);
     }
 
-    /** What a snapshot covers. */
+    /** Returns the metadata of a snapshot at the given index and term. */
     public static SnapshotMetadata snapshot(long index, long term) {
         return new SnapshotMetadata(index, term, VOTERS);
     }

@@ -19,16 +19,16 @@ import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link SnapshotStore} promises, whatever it is made of. */
+/** The contract tests that every {@link SnapshotStore} implementation must pass. */
 public abstract class SnapshotStoreContract {
-    /** The group of all tests. */
+    /** The group ID that all tests use. */
     protected static final long GROUP = 0;
 
     private static final long SEED = 20261128;
 
     private SnapshotStore store;
 
-    /** For the implementations' tests. */
+    /** Creates the test. Called by the subclass for each implementation. */
     @SuppressWarnings("NullAway") // Set before each test.
     protected SnapshotStoreContract() {}
 

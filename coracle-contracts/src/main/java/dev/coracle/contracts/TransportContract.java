@@ -21,23 +21,23 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What every transport does, whatever carries it. */
+/** The contract tests that every transport implementation must pass. */
 public abstract class TransportContract {
-    /** Of the snapshot that {@link #install} is about. */
+    /** The metadata of the snapshot in the message that {@link #install} creates. */
     public static final SnapshotMetadata METADATA = new SnapshotMetadata(40, 3, ConfState.ofVoters(1L, 2L, 3L));
 
     private final List<Transport> opened = new ArrayList<>();
 
-    /** For subclasses. */
+    /** Creates the test. Called by the subclass for each implementation. */
     protected TransportContract() {}
 
-    /** Opens the transport of a node on loopback; port 0 for one that the system chooses. */
+    /** Opens a node's transport on a loopback address. Port 0 means that the system chooses the port. */
     protected abstract Transport open(long id, String address, SnapshotStore snapshots) throws Exception;
 
-    /** Where a transport listens. */
+    /** Returns the address at which a transport listens. */
     protected abstract String addressOf(Transport transport);
 
-    /** Whether messages to a peer go the way on which they keep their order, once it is there. */
+    /** Checks whether the transport has established the connection that delivers messages to a peer in order. */
     protected boolean isSettled(Transport transport, long peer) {
         return true;
     }
@@ -47,12 +47,12 @@ public abstract class TransportContract {
         opened.forEach(Transport::close);
     }
 
-    /** A node of the test. */
+    /** A test node: a transport, and a recorder of what it receives. */
     protected final class Node {
-        /** What it got. */
+        /** The recorder of everything that this node has received. */
         public final RecordingInbound inbound = new RecordingInbound();
 
-        /** Its transport. */
+        /** This node's transport. */
         public final Transport transport;
 
         final long id;
@@ -66,7 +66,7 @@ public abstract class TransportContract {
             transport.start(inbound);
         }
 
-        /** One on a port that the system chooses. */
+        /** Creates a node that listens on a port chosen by the system. */
         public Node(long id) throws Exception {
             this(id, "127.0.0.1:0", new MemorySnapshotStore());
         }
@@ -75,13 +75,13 @@ public abstract class TransportContract {
             return addressOf(transport);
         }
 
-        /** Each learns where the other is. */
+        /** Tells this node and {@code other} each other's addresses. */
         public void meets(Node other) {
             transport.setPeer(other.id, other.address());
             other.transport.setPeer(id, address());
         }
 
-        /** Sends all at once. */
+        /** Sends the messages together, in the given order. */
         public void send(Message... messages) {
             for (Message message : messages) {
                 transport.send(0, message);
@@ -89,7 +89,10 @@ public abstract class TransportContract {
             transport.flush();
         }
 
-        /** Sends until something arrives: what is sent before there is a connection may be lost. */
+        /**
+         * Sends probes to {@code other} until one arrives, because messages sent before a connection exists may be
+         * lost.
+         */
         public void greet(Node other) throws InterruptedException {
             do {
                 send(new Message.Heartbeat(id, other.id, 3, 0, RecordingInbound.GREETING));
@@ -99,18 +102,20 @@ public abstract class TransportContract {
         }
     }
 
-    /** A heartbeat, told from others by its commit index. */
+    /** Returns a heartbeat. Tests distinguish heartbeats by their commit index. */
     public static Message.Heartbeat heartbeat(long from, long to, long commit) {
         return new Message.Heartbeat(from, to, 3, commit, Bytes.EMPTY);
     }
 
-    /** An append of one entry. */
+    /** Returns an append message with one entry. */
     public static Message.Append append(long from, long to, long index, byte[] data) {
         return new Message.Append(
                 from, to, 3, 3, index - 1, List.of(new Entry(3, index, EntryType.NORMAL, data)), index - 1);
     }
 
-    /** The message of a snapshot, whose data is in the store. */
+    /**
+     * Returns an InstallSnapshot message. The snapshot's data is not in the message but in the sender's snapshot store.
+     */
     public static Message.InstallSnapshot install(long from, long to) {
         return new Message.InstallSnapshot(from, to, 3, Snapshot.of(METADATA));
     }

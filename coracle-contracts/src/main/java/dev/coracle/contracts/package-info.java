@@ -1,6 +1,6 @@
 /**
- * What the node's seams promise, as abstract tests. Each implementation of a seam extends the test of that seam, in its
- * own tests; so can one of yours.
+ * Abstract contract tests for the node's pluggable interfaces: the log store, the snapshot store and the transport.
+ * Each implementation, including your own, can extend the matching test class.
  */
 @NullMarked
 package dev.coracle.contracts;

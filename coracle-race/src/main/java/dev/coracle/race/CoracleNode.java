@@ -47,7 +47,7 @@ public final class CoracleNode implements Node {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // It does not follow nullable type arguments.
+    @SuppressWarnings("NullAway") // NullAway does not track nullable type arguments.
     public CompletableFuture<?> read(byte[] query) {
         return member.read(counter -> counter.query(query));
     }

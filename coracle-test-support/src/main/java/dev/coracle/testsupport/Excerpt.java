@@ -2,12 +2,15 @@ package dev.coracle.testsupport;
 
 import java.nio.charset.Charset;
 
-/** Keeps the start and the end of a text of any length. The start usually has a test's seed, and the end its trouble. */
+/**
+ * Keeps the beginning and the end of an arbitrarily long output. The beginning usually contains a test's seed, and the
+ * end its failure.
+ */
 final class Excerpt {
     private static final int HEAD_BYTES = 4 << 10;
     private static final int TAIL_BYTES = 16 << 10;
 
-    /** The head, followed by the tail as a ring. */
+    /** The first bytes of the output, followed by a ring buffer of the most recent bytes. */
     private final byte[] kept = new byte[HEAD_BYTES + TAIL_BYTES];
 
     private long length;

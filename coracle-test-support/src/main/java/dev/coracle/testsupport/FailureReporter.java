@@ -17,22 +17,27 @@ import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
 
 /**
- * Shows the exception of each failed test and what the test has printed, in a build that otherwise writes both only to files.
- * The configuration parameter {@code coracle.quiet} turns it on. The output of tests that run at the same time is mixed.
+ * Prints the exception and the output of each failed test to the console, in a build that otherwise writes both only to
+ * files. The configuration parameter {@code coracle.quiet} enables this listener. The output of concurrent tests is
+ * mixed together.
  */
 public final class FailureReporter implements TestExecutionListener {
-    /** Maven passes the process's own error output on to the console, whatever it does with {@code System.err}. */
+    /**
+     * The process's real standard error, which Maven passes to the console even when it redirects {@code System.err}.
+     */
     private final PrintStream console = new PrintStream(new FileOutputStream(FileDescriptor.err), true);
 
-    /** What each running test has printed. */
+    /** The captured output of each running test. */
     private final Map<TestIdentifier, Excerpt> ofTests = new ConcurrentHashMap<>();
 
-    /** What the running class has printed outside its tests, such as a seed that it draws once. */
+    /** The output that the running test class has printed outside its tests, such as a seed chosen once per class. */
     private volatile Excerpt ofClass = new Excerpt();
 
     private volatile boolean enabled;
 
-    /** Surefire may execute a plan for each class. */
+    /**
+     * Starts capturing output, unless it is already being captured. Surefire may call this once for each test class.
+     */
     @Override
     public void testPlanExecutionStarted(TestPlan plan) {
         if (!enabled

@@ -7,21 +7,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Describes a JVM that a test starts. It has the test's Java and class path, and options for a short life.
+ * Builds the command line for a JVM that a test starts. The JVM uses the test's Java installation and class path, and
+ * options tuned for short runs.
  *
- * <p>The property {@code coracle.class.archive} may name a folder with this build's {@code coracle-cli.jar} and a
- * {@code classes.jsa} that this Java has made from it. The JVM then takes its classes from that archive for class data
- * sharing, which nearly halves the time of a start.
+ * <p>The property {@code coracle.class.archive} may name a directory that contains this build's {@code coracle-cli.jar}
+ * and a {@code classes.jsa} created from it by the same Java version. The JVM then uses that class data sharing
+ * archive, which nearly halves its startup time.
  */
 public final class Jvm {
     private static final String CLASS_PATH = System.getProperty("java.class.path");
 
-    /** Empty if there is no archive. */
+    /** The directory of the class data sharing archive, or the empty string if there is none. */
     private static final String ARCHIVE = System.getProperty("coracle.class.archive", "");
 
     private final List<String> options = new ArrayList<>(List.of("-XX:TieredStopAtLevel=1", "-XX:MetaspaceSize=256m"));
 
-    /** The classes that come before the test's and hide them. Empty if there are none. */
+    /** The class path entries that precede, and so override, the test's class path. Empty if there are none. */
     private String classesFirst = "";
 
     private Jvm() {
@@ -44,13 +45,15 @@ public final class Jvm {
         return jvm;
     }
 
-    /** Puts classes before the test's, such as the jars of a release. The JVM then does without the archive. */
+    /**
+     * Prepends entries to the class path, such as the jars of a release. This disables the class data sharing archive.
+     */
     public Jvm classesFirst(String classPath) {
         classesFirst = classPath;
         return this;
     }
 
-    /** All options but the class path. */
+    /** Returns all JVM options except the class path. */
     public List<String> options() {
         List<String> all = new ArrayList<>(options);
         if (usesArchive()) {
@@ -59,13 +62,16 @@ public final class Jvm {
         return all;
     }
 
-    /** The class path. A JVM accepts an archive only if this begins with the jar from which it was made. */
+    /**
+     * Returns the class path. If an archive is used, the path begins with the jar that the archive was made from, as
+     * the JVM requires.
+     */
     public String classPath() {
         String first = usesArchive() ? Path.of(ARCHIVE, "coracle-cli.jar").toString() : classesFirst;
         return first.isEmpty() ? CLASS_PATH : first + File.pathSeparator + CLASS_PATH;
     }
 
-    /** The command that runs a class. More arguments may be added to the list. */
+    /** Returns the command that runs a main class, as a list to which more arguments can be added. */
     public List<String> command(Class<?> main, String... arguments) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

@@ -7,17 +7,20 @@ import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Fails a test class that leaves a buffer of Netty unreleased. The system property {@code coracle.leaks} turns it on. It counts
- * every buffer, so it depends neither on sampling nor on garbage collection. In the profile {@code full} it also records where
- * each was allocated.
+ * Fails a test class that leaks a Netty buffer. The system property {@code coracle.leaks} enables the check. It counts
+ * every buffer, so it depends on neither sampling nor garbage collection. In the {@code full} profile it also records
+ * where each buffer was allocated.
  */
 public final class LeakCheck implements AfterAllCallback {
-    /** Event loops may release their last buffers after {@code close} has returned. */
+    /**
+     * How long to wait for buffers to be released, because event loops may release some after {@code close} has
+     * returned.
+     */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     private final boolean enabled = Boolean.getBoolean("coracle.leaks");
 
-    /** JUnit calls this before any test has loaded Netty. */
+    /** Installs the leak detector if it is enabled. JUnit calls this constructor before any test has loaded Netty. */
     public LeakCheck() {
         if (enabled) {
             System.setProperty("io.netty.customResourceLeakDetector", Detector.class.getName());
@@ -34,16 +37,19 @@ public final class LeakCheck implements AfterAllCallback {
         }
     }
 
-    /** Counts the buffers of each test class apart, so that one leak fails one class. */
+    /**
+     * A leak detector that counts buffers separately for each test class, so that a leak fails only the class that
+     * caused it.
+     */
     public static final class Detector<T> extends LeakPresenceDetector<T> {
         private static volatile ResourceScope scope = new ResourceScope("test class");
 
-        /** Netty looks for this constructor. */
+        /** Creates a detector. Netty calls this constructor reflectively. */
         public Detector(Class<?> type, int samplingInterval) {
             super(type);
         }
 
-        /** Netty logs an error if this one is missing. */
+        /** Creates a detector. Netty logs an error if this constructor is missing. */
         public Detector(Class<?> type, int samplingInterval, long maxActive) {
             super(type);
         }

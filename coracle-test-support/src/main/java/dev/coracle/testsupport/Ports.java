@@ -9,18 +9,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Loopback ports that no other test gets, in this JVM or another. So a stopped member finds its port free again, and calls to it
- * reach no other cluster. A JVM claims a block of ports by listening on the first of them. Thread-safe.
+ * Allocates loopback ports that no other test uses, in this JVM or another. A stopped member therefore finds its port
+ * still free, and calls to it cannot reach another cluster. A JVM claims a block of ports by listening on the block's
+ * first port. Thread-safe.
  */
 public final class Ports {
     private static final int FIRST = 10_000;
 
-    /** Linux gives the ports from 32,768 on to outgoing connections. */
+    /** The end of the port range, which stays below Linux's ephemeral ports (32,768 and up). */
     private static final int END = 32_000;
 
     private static final int BLOCK = 500;
 
-    /** Kept open until the JVM ends. */
+    /** The sockets that claim this JVM's blocks of ports. They stay open until the JVM exits. */
     private static final List<ServerSocket> CLAIMS = new ArrayList<>();
 
     private static int next = FIRST;

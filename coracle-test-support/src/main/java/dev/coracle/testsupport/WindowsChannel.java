@@ -9,7 +9,7 @@ import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
 import org.jspecify.annotations.Nullable;
 
-/** An open file that obeys the locks of other handles, as it must on Windows. */
+/** A file channel that enforces the locks held by other channels, because file locks are mandatory on Windows. */
 final class WindowsChannel extends FileChannel {
     private final WindowsProvider provider;
     private final FileChannel real;

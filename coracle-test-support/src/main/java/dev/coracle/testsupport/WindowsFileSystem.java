@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The machine's paths, wrapped so that their operations go to a {@link WindowsProvider}. */
+/** A wrapper around the default file system that routes all operations through a {@link WindowsProvider}. */
 final class WindowsFileSystem extends FileSystem {
     private final FileSystem real = FileSystems.getDefault();
     private final WindowsProvider provider = new WindowsProvider(this);

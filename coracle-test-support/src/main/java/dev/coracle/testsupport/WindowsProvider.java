@@ -30,8 +30,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The refusals of Windows, for handles with all three sharing modes, as Java's channels have them. Each names the page of Microsoft's
- * reference that has it. Files that are opened through {@code java.io} or by native code are not seen.
+ * A file system provider that refuses the operations that Windows refuses, assuming handles with all three sharing
+ * modes, as Java's channels use. Each refusal names the page of Microsoft's reference that documents it. Files opened
+ * through {@code java.io} or by native code are not tracked.
  */
 final class WindowsProvider extends FileSystemProvider {
     private static final Pattern BAD_NAME =
@@ -49,7 +50,7 @@ final class WindowsProvider extends FileSystemProvider {
         this.files = files;
     }
 
-    /** The machine's path for one that may be used. */
+    /** Checks that Windows would allow access to a path, and returns the underlying real path. */
     private synchronized Path checked(Path path) throws IOException {
         Path plain = WindowsFileSystem.unwrap(path).toAbsolutePath().normalize();
         refuseIf(

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Puts a test's {@link TempDir} fields on a file system that refuses what Windows documents that it refuses. The files are real. On Windows
- * itself it does nothing.
+ * Puts a test's {@link TempDir} fields on a file system that enforces the documented restrictions of Windows. The files
+ * are real. On Windows itself, this extension does nothing.
  */
 public final class WindowsRules implements BeforeEachCallback {
     /** Called by JUnit. */

@@ -21,7 +21,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The command {@code bench core}: the core's JMH benchmarks, each in JVMs of its own, as one small table. */
+/**
+ * The {@code bench core} command, which runs the Raft core's JMH benchmarks in forked JVMs and prints one compact
+ * table.
+ */
 @Command(
         name = "core",
         description = {
@@ -35,11 +38,11 @@ public final class CoreBenchCommand implements Callable<Integer> {
     private static final String PACKAGE = CoreBenchCommand.class.getPackageName();
 
     /**
-     * How long a line takes.
+     * The JMH settings that determine how long each benchmark runs.
      *
-     * @param jvms one after the other
-     * @param warmUps the iterations of each that do not count
-     * @param iterations those that count
+     * @param jvms the number of forks, which run sequentially
+     * @param warmUps the number of warm-up iterations per fork
+     * @param iterations the number of measured iterations per fork
      * @param millis the length of each iteration
      */
     private record Effort(int jvms, int warmUps, int iterations, int millis) {
@@ -64,7 +67,7 @@ public final class CoreBenchCommand implements Callable<Integer> {
             description = "Measures only the benchmarks with this text in their names.")
     private String only;
 
-    /** Made by picocli, which sets the options. */
+    /** Creates the command. Picocli sets its options. */
     public CoreBenchCommand() {}
 
     @Override
@@ -106,7 +109,10 @@ public final class CoreBenchCommand implements Callable<Integer> {
                 .build();
     }
 
-    /** Finds a text as the table prints it, where classes' names go without the end that all of them have. */
+    /**
+     * Returns a regular expression for a benchmark name as the table prints it, that is, without the class suffix
+     * "Benchmark".
+     */
     private static String pattern(String printed) {
         return Stream.of(printed.split("\\.", -1)).map(Pattern::quote).collect(Collectors.joining("(Benchmark)?\\."));
     }

@@ -20,19 +20,19 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Cores that one thread drives by hand, in asynchronous mode as a node does: storage is memory, the network a queue, and
- * everything is done at once and in order. The first member leads.
+ * A cluster of Raft cores that a single thread drives in asynchronous mode, as a node does. Storage is in memory, the
+ * network is a queue, and all work is done immediately and in order. The first member is the leader.
  *
- * <p>The log is compacted from time to time, so that a run of any length fits into memory.
+ * <p>The logs are compacted periodically, so that a run of any length fits in memory.
  */
 final class CoreCluster {
-    /** How many entries a log has at most: a power of two, at which its array is full. */
+    /** The maximum number of entries in a log. It is a power of two, so that the log's array is then exactly full. */
     private static final int ENTRIES_KEPT = 1 << 14;
 
     private final Member[] members;
     private final ArrayDeque<Message> network = new ArrayDeque<>();
 
-    /** Voters 1 to {@code size}. */
+    /** Creates a cluster whose voters have the IDs 1 to {@code size}. */
     CoreCluster(int size) {
         members = new Member[size];
         ConfState voters = voters(size);
@@ -50,7 +50,7 @@ final class CoreCluster {
         return ConfState.ofVoters(ids);
     }
 
-    /** The core of a member, counted from 0; that of the leader is the first. */
+    /** Returns the Raft core of the member at a 0-based position. Position 0 is the leader. */
     RawNode core(int position) {
         return members[position].raw;
     }
@@ -84,13 +84,13 @@ final class CoreCluster {
         return applied;
     }
 
-    /** How many entries the logs have, all of them as many when nothing is under way. */
+    /** Returns the number of entries in the leader's log. All logs have the same length when the cluster is idle. */
     long storedEntries() {
         MemoryStorage log = members[0].storage;
         return log.lastIndex() - log.firstIndex() + 1;
     }
 
-    /** Does all there is to do, and all that follows from it. */
+    /** Processes all pending work and messages until the cluster is idle. */
     private void settle() {
         boolean worked = true;
         while (worked) {

@@ -13,11 +13,11 @@ import org.openjdk.jmh.results.Result;
 import org.openjdk.jmh.results.ScalarResult;
 
 /**
- * A profiler for JMH: how long the thread of the benchmark had a processor, for each operation. Unlike the time that
- * passed it says the same on a busy machine. What the garbage collector's threads took is not in it.
+ * A JMH profiler that reports the benchmark thread's CPU time per operation. Unlike elapsed time, this is stable on a
+ * busy machine. It excludes the garbage collector's threads.
  */
 public final class ProcessorTime implements InternalProfiler {
-    /** What the result is called. */
+    /** The label of this profiler's result. */
     static final String RESULT = "processor.time.norm";
 
     private static final String WORKER = "jmh-worker";

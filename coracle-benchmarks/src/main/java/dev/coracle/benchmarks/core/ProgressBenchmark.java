@@ -8,14 +8,14 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
-/** What a leader notes of one append and its answer. */
+/** Measures a leader's progress tracking for one append and its acknowledgment. */
 @State(Scope.Thread)
 public class ProgressBenchmark {
     private static final int MAX_INFLIGHT = 256;
     private static final int ENTRIES = 64;
     private static final int BYTES = 1024;
 
-    /** How many appends are under way before each. */
+    /** The number of appends that are already in flight before each operation. */
     @Param({"0", "255"})
     public int inFlight = 0;
 
@@ -25,7 +25,7 @@ public class ProgressBenchmark {
         return new Progress(1, new Inflights(MAX_INFLIGHT, 0));
     }
 
-    /** Sends what is under way. */
+    /** Creates a follower's progress with {@code inFlight} appends in flight. */
     @Setup
     public void fill() {
         progress = newMember();
@@ -36,9 +36,9 @@ public class ProgressBenchmark {
     }
 
     /**
-     * An append is sent, and the oldest one under way acknowledged.
+     * Records one sent append, and acknowledges the oldest append in flight.
      *
-     * @return the index up to which the member has the log
+     * @return the follower's match index
      */
     @Benchmark
     public long sendAndAcknowledge() {

@@ -9,22 +9,22 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
-/** From a proposal to its having been applied everywhere. */
+/** Measures the time from a proposal until all members have applied it. */
 @State(Scope.Thread)
 public class ProposeBenchmark {
     private static final int BYTES = 16;
 
-    /** The members of the cluster. */
+    /** The number of members in the cluster. */
     @Param({"1", "3"})
     public int cores = 1;
 
-    /** The entries of a proposal. */
+    /** The number of entries per proposal. */
     @Param({"1", "64"})
     public int entries = 1;
 
     private CoreCluster cluster = new CoreCluster(1);
 
-    /** Used again and again, as a node does: the core takes the entries and not the list. */
+    /** The list of entries to propose. It is reused, as in a node, because the core does not keep the list. */
     private final List<Entry> batch = new ArrayList<>();
 
     /** Elects a leader. */

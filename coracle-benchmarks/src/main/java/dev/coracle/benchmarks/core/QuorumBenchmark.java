@@ -9,10 +9,10 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
-/** What a leader counts at each acknowledgement. */
+/** Measures how a leader computes the commit index after each acknowledgment. */
 @State(Scope.Thread)
 public class QuorumBenchmark {
-    /** The voters; the joint configuration has three on each side, of whom one is on both. */
+    /** The number of voters, or "joint" for a joint configuration of two sets of three that share one voter. */
     @Param({"3", "5", "7", "joint"})
     public String voters = "3";
 
@@ -42,7 +42,7 @@ public class QuorumBenchmark {
     }
 
     /**
-     * The next voter acknowledges one entry more than anybody before, and the commit index is counted.
+     * Lets the next voter acknowledge a new highest index, and recomputes the commit index.
      *
      * @return the commit index
      */

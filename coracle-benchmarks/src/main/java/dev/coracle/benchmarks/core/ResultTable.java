@@ -12,7 +12,10 @@ import org.openjdk.jmh.results.IterationResult;
 import org.openjdk.jmh.results.RunResult;
 import org.openjdk.jmh.runner.format.OutputFormat;
 
-/** Writes a line for each benchmark as soon as it is done, and what JMH has to complain about; nothing else of its talk. */
+/**
+ * A JMH output format that prints one row per finished benchmark and JMH's error messages, and suppresses all other
+ * output.
+ */
 final class ResultTable implements OutputFormat {
     private static final String ALLOCATED = "gc.alloc.rate.norm";
     private static final String ENTRIES = "entries";
@@ -35,7 +38,7 @@ final class ResultTable implements OutputFormat {
     @Override
     public void endBenchmark(@Nullable BenchmarkResult measured) {
         if (measured == null) {
-            // It failed: JMH has said why, and ends the run with an exception.
+            // The benchmark failed. JMH has printed the reason, and will end the run with an exception.
             return;
         }
         double nanos = measured.getPrimaryResult().getScore();
@@ -75,7 +78,7 @@ final class ResultTable implements OutputFormat {
 
     @Override
     public void println(String line) {
-        // Its progress begins with a number sign.
+        // Skip JMH's progress lines, which begin with "#".
         if (!line.isBlank() && !line.startsWith("#")) {
             out.println(line);
         }
@@ -91,7 +94,7 @@ final class ResultTable implements OutputFormat {
         out.flush();
     }
 
-    // What passes while a benchmark runs.
+    // The progress events of a running benchmark are ignored.
 
     @Override
     public void iteration(BenchmarkParams benchmark, IterationParams params, int iteration) {}

@@ -8,14 +8,14 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
-/** What the passing of time costs. */
+/** Measures the cost of a tick for a follower and for a leader. */
 public class TickBenchmark {
-    /** A follower that hears nothing. */
+    /** A follower that receives no messages. */
     @State(Scope.Thread)
     public static class Follower {
         private RawNode core = new CoreCluster(3).core(1);
 
-        /** Takes one whose election timer does not run out within an iteration. */
+        /** Creates a follower whose election timer does not expire during an iteration. */
         @Setup(Level.Iteration)
         public void start() {
             core = new CoreCluster(3).core(1);
@@ -26,13 +26,13 @@ public class TickBenchmark {
     /** A leader whose followers do not answer. */
     @State(Scope.Thread)
     public static class Leader {
-        /** The members of its cluster. */
+        /** The number of members in the leader's cluster. */
         @Param({"3", "5"})
         public int cores = 3;
 
         private RawNode core = new CoreCluster(3).core(0);
 
-        /** Elects it. */
+        /** Creates a cluster, and elects its leader. */
         @Setup
         public void elect() {
             core = new CoreCluster(cores).core(0);
@@ -40,9 +40,9 @@ public class TickBenchmark {
     }
 
     /**
-     * One tick, which does nothing but count.
+     * Measures one tick of a follower, which only increments a counter.
      *
-     * @return whether there is something to do now, which there is not
+     * @return whether the tick produced work, which it never does here
      */
     @Benchmark
     public boolean follower(Follower follower) {
@@ -50,7 +50,7 @@ public class TickBenchmark {
     }
 
     /**
-     * One tick, at which a heartbeat to each follower is due, and the Ready that has them.
+     * Measures one tick of a leader that triggers heartbeats, including the creation of the Ready that contains them.
      *
      * @return the number of heartbeats
      */

@@ -9,16 +9,17 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Remembers where each planted bug was last found, so that a hunt can look there first. An entry is only a hint: the
- * hunt must still see the failure, and searches everything if it does not.
+ * Remembers where each planted bug (mutant) was last detected, so that a mutation test can try that place first. An
+ * entry is only a hint: the test must still observe the failure, and otherwise does a full search.
  *
- * <p>The file has a line for each bug: its name, {@code " = "}, and the place. With {@code -Dcoracle.finds.write}, the
- * hunts bring it up to date. With {@code -Dcoracle.bugs.quarter=N}, N from 0 to 3, they try only a quarter of the bugs.
+ * <p>The file has one line per bug: its name, {@code " = "}, and the place. With {@code -Dcoracle.finds.write}, the
+ * mutation tests update the file. With {@code -Dcoracle.bugs.quarter=N}, where N is 0 to 3, they test only a quarter of
+ * the bugs.
  */
 public final class KnownFinds {
     private static final String SEPARATOR = " = ";
 
-    /** Negative if all bugs are hunted. */
+    /** The quarter of the bugs that this run tests, from 0 to 3, or negative to test all bugs. */
     private static final int QUARTER = Integer.getInteger("coracle.bugs.quarter", -1);
 
     private final Path file;
@@ -37,7 +38,7 @@ public final class KnownFinds {
         }
     }
 
-    /** Whether this run hunts a bug. */
+    /** Checks whether this run tests the given bug. */
     public static boolean isHunted(Mutant bug) {
         return QUARTER < 0 || Math.floorMod(bug.name().hashCode(), 4) == QUARTER;
     }
@@ -47,7 +48,10 @@ public final class KnownFinds {
         return Optional.ofNullable(places.get(bug.name()));
     }
 
-    /** Notes where the bug was found. A new place is written to the file if that was asked for, and else printed. */
+    /**
+     * Records where a bug was detected. A changed place is written to the file if {@code coracle.finds.write} is set,
+     * and is printed otherwise.
+     */
     public synchronized void found(Mutant bug, String place) throws IOException {
         if (place.equals(places.put(bug.name(), place))) {
             return;

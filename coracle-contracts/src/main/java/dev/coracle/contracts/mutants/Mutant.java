@@ -1,13 +1,13 @@
 package dev.coracle.contracts.mutants;
 
 /**
- * A bug to be planted: one place in one file, and what stands there instead.
+ * A deliberate bug for mutation testing, defined as one text replacement in one source file.
  *
- * @param name what is wrong, in a word or five
- * @param rule where the rule comes from that it breaks
- * @param file below dev/coracle, in the module of that package
- * @param oldText stands in the file exactly once
- * @param newText takes its place
+ * @param name a short description of the bug
+ * @param rule the source of the rule that the bug violates
+ * @param file the path of the source file, relative to dev/coracle in its module
+ * @param oldText the text to replace, which must occur exactly once in the file
+ * @param newText the replacement text
  */
 public record Mutant(String name, String rule, String file, String oldText, String newText) {
     /** The binary name of the class that changes. */
@@ -16,9 +16,9 @@ public record Mutant(String name, String rule, String file, String oldText, Stri
     }
 
     /**
-     * The source with the bug in it.
+     * Returns the source code with this bug applied.
      *
-     * @throws AssertionError if the place is not there, or not the only one: then nobody knows what would be tested
+     * @throws AssertionError if the old text does not occur exactly once
      */
     public String plantIn(String source) {
         int at = source.indexOf(oldText);

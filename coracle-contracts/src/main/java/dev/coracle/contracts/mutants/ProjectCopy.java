@@ -33,8 +33,8 @@ import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The project's classes once more, with some of them compiled anew from changed sources. Nothing of the project comes
- * from the class path of the test: what is called here, and all that it calls, is this copy.
+ * A class loader with a separate copy of the project's classes, some of which are recompiled from modified sources.
+ * Code called through this loader uses only this copy, never the project classes on the test's class path.
  */
 public class ProjectCopy extends URLClassLoader {
     private static final String PACKAGES = "dev.coracle.";
@@ -48,29 +48,29 @@ public class ProjectCopy extends URLClassLoader {
     private final Set<String> loadedOfChanged = new HashSet<>();
 
     /**
-     * A copy with changed classes.
+     * Creates a copy in which some classes are replaced.
      *
-     * @param folders of classes, all that belongs to the copy
-     * @param changed bytes by the binary names of the classes that they replace
+     * @param folders all class directories of the copy
+     * @param changed the bytecode of the replacement classes, by binary name
      */
     public ProjectCopy(List<Path> folders, Map<String, byte[]> changed) {
         super(urls(folders), ProjectCopy.class.getClassLoader());
         this.changed = Map.copyOf(changed);
     }
 
-    /** The classes of modules. */
+    /** Returns the directories of the given modules' compiled main classes. */
     public static List<Path> mainClasses(String... modules) {
         return Arrays.stream(modules)
                 .map(module -> ROOT.resolve("coracle-" + module + "/target/classes"))
                 .toList();
     }
 
-    /** The classes of a module's tests. */
+    /** Returns the directory of a module's compiled test classes. */
     public static Path testClasses(String module) {
         return ROOT.resolve("coracle-" + module + "/target/test-classes");
     }
 
-    /** The folder of the whole project. */
+    /** Returns the project's root directory. */
     public static Path root() {
         String root = System.getProperty("coracle.root");
         if (root == null) {
@@ -121,16 +121,14 @@ public class ProjectCopy extends URLClassLoader {
         return defineClass(name, bytes, 0, bytes.length);
     }
 
-    /** Whether the changed form of a class was needed, and so is what has run here. */
+    /** Checks whether the modified version of a class has been loaded, which shows that a test has actually used it. */
     public boolean hasLoadedChanged(String className) {
         synchronized (loadedOfChanged) {
             return loadedOfChanged.contains(className);
         }
     }
 
-    /**
-     * Calls a public static method of the copy. Throws what that throws.
-     */
+    /** Calls a public static method of a class in this copy, and rethrows its exception. */
     public @Nullable Object call(String className, String methodName, Object... arguments) throws Exception {
         Class<?> type = loadClass(PACKAGES + className);
         if (!equals(type.getClassLoader())) {
@@ -154,12 +152,12 @@ public class ProjectCopy extends URLClassLoader {
 
     // ---- sources
 
-    /** The binary name of the class in a file below dev/coracle. */
+    /** Returns the binary name of the class in a source file, whose path is relative to dev/coracle. */
     public static String className(String file) {
         return PACKAGES + file.substring(0, file.length() - ".java".length()).replace('/', '.');
     }
 
-    /** The source of a file below dev/coracle. */
+    /** Reads a source file, whose path is relative to dev/coracle. */
     public static String source(String file) {
         try {
             return Files.readString(ROOT.resolve(moduleOf(file))
@@ -183,12 +181,12 @@ public class ProjectCopy extends URLClassLoader {
     }
 
     /**
-     * Compiles sources against everything as it is.
+     * Compiles sources in memory against the project's unmodified classes.
      *
-     * @param folders of classes, all that belongs to the copy
-     * @param sources by their files below dev/coracle
-     * @return the bytes of all classes that came out, by their binary names
-     * @throws AssertionError with the compiler's words if it does not compile
+     * @param folders all class directories of the copy
+     * @param sources the source code, by file path relative to dev/coracle
+     * @return the bytecode of all resulting classes, by binary name
+     * @throws AssertionError if compilation fails; the message contains the compiler's errors
      */
     public static Map<String, byte[]> compile(List<Path> folders, Map<String, String> sources) {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
@@ -239,7 +237,7 @@ public class ProjectCopy extends URLClassLoader {
         }
     }
 
-    /** Keeps what is compiled in memory. */
+    /** A file manager that keeps compiled classes in memory. */
     private static final class InMemory extends ForwardingJavaFileManager<JavaFileManager> {
         private final Map<String, ByteArrayOutputStream> compiled;
 

@@ -1,4 +1,6 @@
-/** Plants bugs in copies of the project's classes, to see whether its tests find them. */
+/**
+ * Mutation testing support, which plants bugs in copies of the project's classes to check that the tests detect them.
+ */
 @NullMarked
 package dev.coracle.contracts.mutants;
 

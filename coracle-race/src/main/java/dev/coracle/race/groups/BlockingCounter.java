@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The state machine of {@code race groups}. It counts commands, and an empty command blocks it. */
-@SuppressWarnings("NullAway") // It does not follow nullable type arguments.
+@SuppressWarnings("NullAway") // NullAway does not track nullable type arguments.
 final class BlockingCounter implements QueryableStateMachine<byte[], @Nullable Void> {
     static final GroupType<byte[], @Nullable Void, BlockingCounter> TYPE =
             GroupType.of("counter", name -> new BlockingCounter(), Codec.bytes(), Codec.nothing());
