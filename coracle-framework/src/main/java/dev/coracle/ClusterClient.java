@@ -1,14 +1,14 @@
 package dev.coracle;
 
 import dev.coracle.effects.EffectsControl;
-import dev.coracle.internal.base.HostAndPort;
+import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.client.BackupReceiver;
-import dev.coracle.internal.client.ClientOrigin;
+import dev.coracle.internal.client.ClientRequestOrigin;
 import dev.coracle.internal.client.OperatorCalls;
-import dev.coracle.internal.effects.leader.ControlClient;
-import dev.coracle.internal.membership.RemoveTask;
-import dev.coracle.internal.membership.TransferTask;
-import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.effects.leader.EffectAdminClient;
+import dev.coracle.internal.membership.RemoveMemberTask;
+import dev.coracle.internal.membership.TransferLeadershipTask;
+import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.version.RequireVersionTask;
 import io.grpc.ChannelCredentials;
@@ -63,7 +63,7 @@ public final class ClusterClient implements AutoCloseable {
          * @throws IllegalArgumentException if an address is invalid
          */
         public Builder addresses(List<String> values) {
-            values.forEach(value -> HostAndPort.require("address", value, 1));
+            values.forEach(value -> AddressValidator.require("address", value, 1));
             addresses.addAll(values);
             return this;
         }
@@ -133,15 +133,15 @@ public final class ClusterClient implements AutoCloseable {
         }
     }
 
-    private final ClientOrigin origin;
-    private final PendingRequests requests;
+    private final ClientRequestOrigin origin;
+    private final PendingRequestTracker requests;
     private final OperatorCalls calls;
 
     private ClusterClient(Builder builder, World world) {
         Caller caller = world.networks().caller(builder.credentials);
         World.Worker worker = world.threads().worker("coracle-operator");
-        origin = new ClientOrigin(
-                new ClientOrigin.Options(
+        origin = new ClientRequestOrigin(
+                new ClientRequestOrigin.Options(
                         builder.addresses,
                         builder.clusterName,
                         /* repeatsLostQueries= */ true,
@@ -149,7 +149,7 @@ public final class ClusterClient implements AutoCloseable {
                 world,
                 caller,
                 worker);
-        requests = new PendingRequests(origin, MAX_PENDING_BYTES, builder.requestTimeout);
+        requests = new PendingRequestTracker(origin, MAX_PENDING_BYTES, builder.requestTimeout);
         calls = new OperatorCalls(origin.cluster(), caller, worker, origin, builder.requestTimeout);
     }
 
@@ -265,7 +265,7 @@ public final class ClusterClient implements AutoCloseable {
      * hosts, use {@link HostClient#effects} instead.
      */
     public EffectsControl effects() {
-        return ControlClient.of(requests, null);
+        return EffectAdminClient.of(requests, null);
     }
 
     /**
@@ -285,7 +285,7 @@ public final class ClusterClient implements AutoCloseable {
      * @return a future that completes when the member has been removed
      */
     public CompletableFuture<@Nullable Void> remove(long id) {
-        return requests.sendVoid(new RemoveTask(id));
+        return requests.sendVoid(new RemoveMemberTask(id));
     }
 
     /**
@@ -294,7 +294,7 @@ public final class ClusterClient implements AutoCloseable {
      * @return a future that completes when that voter is the leader
      */
     public CompletableFuture<@Nullable Void> transferLeadership(long id) {
-        return requests.sendVoid(new TransferTask(id));
+        return requests.sendVoid(new TransferLeadershipTask(id));
     }
 
     /**

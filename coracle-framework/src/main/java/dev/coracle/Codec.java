@@ -2,7 +2,7 @@ package dev.coracle;
 
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.records.BytesCodec;
-import dev.coracle.internal.records.EnumType;
+import dev.coracle.internal.records.EnumEncoding;
 import dev.coracle.internal.records.ListCodec;
 import dev.coracle.internal.records.NullableCodec;
 import dev.coracle.internal.records.PlainCodec;
@@ -213,7 +213,7 @@ public interface Codec<T extends @Nullable Object> {
      * not rename them.
      */
     static <E extends Enum<E>> Codec<E> enums(Class<E> type) {
-        EnumType constants = new EnumType(type);
+        EnumEncoding constants = new EnumEncoding(type);
         return new PlainCodec<>(
                 constant -> utf8().encode(constant.name()),
                 bytes -> type.cast(constants.constant(utf8().decode(bytes))));

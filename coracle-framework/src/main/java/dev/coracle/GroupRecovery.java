@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.MemberIds;
 import java.util.List;
 
 /**
@@ -23,7 +23,8 @@ public record GroupRecovery(String group, long survivor, long lastIndex, List<Lo
 
     /** Returns a description for operators of which replica survives and which commands may be lost. */
     public String text() {
-        return "\"" + group + "\" goes on from its replica on " + Ids.nameOf(survivor) + ", whose log ends at entry "
+        return "\"" + group + "\" goes on from its replica on " + MemberIds.nameOf(survivor)
+                + ", whose log ends at entry "
                 + lastIndex
                 + ". Later commands are lost, even acknowledged ones: only the replicas on the hosts " + lost
                 + (silent.isEmpty() ? "" : " and on the silent hosts " + silent) + " can have them";

@@ -2,11 +2,11 @@ package dev.coracle;
 
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.LastEvent;
-import dev.coracle.internal.backup.Backup;
-import dev.coracle.internal.backup.HostBackup;
+import dev.coracle.internal.backup.GroupBackupFormat;
+import dev.coracle.internal.backup.HostBackupHeader;
 import dev.coracle.internal.backup.RestoreStep;
-import dev.coracle.internal.base.Kinds;
-import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.client.LiveRestore;
@@ -162,7 +162,7 @@ public final class GroupRestore {
             List<String> groups = List.of(Objects.requireNonNull(name));
             restore.run(
                     new RestoreStep.Request(List.of(restore.declarationOf(groups.get(0))), groups, replaces),
-                    Backup.ofNothing(),
+                    GroupBackupFormat.ofNothing(),
                     List.of(true),
                     publishes,
                     revisions,
@@ -172,7 +172,7 @@ public final class GroupRestore {
         if (type != null) {
             return runOne(restore, type, List.of(true));
         }
-        HostBackup head = readHead();
+        HostBackupHeader head = readHead();
         List<String> chosen = head.groups().stream()
                 .filter(group -> only.isEmpty() || only.contains(group) || only.contains(GroupNames.setOf(group)))
                 .toList();
@@ -188,7 +188,7 @@ public final class GroupRestore {
                     + (name == null ? "" : "; choose the one that gets the new name"));
         }
         Set<String> sets = chosen.stream().map(GroupNames::setOf).collect(Collectors.toSet());
-        List<Declaration> declarations = head.declarations().stream()
+        List<GroupDeclaration> declarations = head.declarations().stream()
                 .filter(declared -> sets.contains(declared.name()))
                 .toList();
         List<Boolean> wanted = head.groups().stream().map(chosen::contains).toList();
@@ -205,9 +205,9 @@ public final class GroupRestore {
         return chosen;
     }
 
-    private HostBackup readHead() throws IOException {
+    private HostBackupHeader readHead() throws IOException {
         try {
-            return HostBackup.read(Objects.requireNonNull(backup));
+            return HostBackupHeader.read(Objects.requireNonNull(backup));
         } catch (EOFException e) {
             throw new IOException("the backup ends too early", e);
         }
@@ -215,7 +215,8 @@ public final class GroupRestore {
 
     private List<String> runOne(LiveRestore restore, String itsType, List<Boolean> wanted) throws IOException {
         List<String> groups = List.of(Objects.requireNonNull(name));
-        Declaration declared = new Declaration(groups.get(0), 0, new GroupTraits(itsType, Kinds.NONE, false), 0);
+        GroupDeclaration declared =
+                new GroupDeclaration(groups.get(0), 0, new GroupTraits(itsType, ClusterKinds.NONE, false), 0);
         restore.run(
                 new RestoreStep.Request(List.of(declared), groups, replaces),
                 Objects.requireNonNull(backup),

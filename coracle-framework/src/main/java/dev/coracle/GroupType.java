@@ -3,8 +3,8 @@ package dev.coracle;
 import dev.coracle.effects.Recipient;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.TypeSettings;
+import dev.coracle.internal.settings.GroupTypeSettings;
+import dev.coracle.internal.settings.MemberConfiguration;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
  * @param <S> the type of the state machine
  */
 public final class GroupType<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
-    private final TypeSettings<C, R, S> type;
+    private final GroupTypeSettings<C, R, S> type;
 
-    private GroupType(TypeSettings<C, R, S> type) {
+    private GroupType(GroupTypeSettings<C, R, S> type) {
         this.type = type;
     }
 
@@ -77,21 +77,21 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
             boolean isService,
             Codec<C> commands,
             Codec<R> results) {
-        return new GroupType<>(new TypeSettings<C, R, S>(
+        return new GroupType<>(new GroupTypeSettings<C, R, S>(
                 GroupNames.require("type", name),
                 (group, world) -> partsOf(services.apply(group, world)),
                 isService,
-                new Settings<>(
+                new MemberConfiguration<>(
                         Objects.requireNonNull(commands, "commands"), Objects.requireNonNull(results, "results")),
                 List.of(),
                 isService));
     }
 
-    private static <C, R extends @Nullable Object, S extends StateMachine<C, R>> TypeSettings.Parts<C, S> partsOf(
+    private static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupTypeSettings.Parts<C, S> partsOf(
             GroupService<C, R, S> service) {
         Objects.requireNonNull(service, "the function of the type returned no service");
         S machine = Objects.requireNonNull(service.machine(), "the function of the type returned no machine");
-        return new TypeSettings.Parts<>(machine, service, service::check);
+        return new GroupTypeSettings.Parts<>(machine, service, service::check);
     }
 
     /** Returns this type's name, which the hosts record for each group of the type. */
@@ -125,7 +125,7 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
         if (value < 1 || value > CatalogueState.MAX_HOSTS) {
             throw new IllegalArgumentException("replicas: " + value + " must be from 1 to " + CatalogueState.MAX_HOSTS);
         }
-        Settings<C, R, S> changed = type.template().copy();
+        MemberConfiguration<C, R, S> changed = type.template().copy();
         changed.replicas = value;
         return with(changed);
     }
@@ -275,7 +275,7 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      *     error messages
      */
     public GroupType<C, R, S> namedCodec(String role, Codec<?> value) {
-        Settings<C, R, S> changed = type.template().copy();
+        MemberConfiguration<C, R, S> changed = type.template().copy();
         Map<String, Codec<?>> all = new HashMap<>(changed.namedCodecs);
         all.put("the " + role, value);
         changed.namedCodecs = Map.copyOf(all);
@@ -320,8 +320,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
         List<Function<String, ? extends RaftListener>> all = Stream.concat(
                         type.listeners().stream(), Stream.of(Objects.requireNonNull(listeners, "listeners")))
                 .toList();
-        return new GroupType<>(
-                new TypeSettings<>(name(), type.parts(), type.isService(), type.template(), all, type.ownApplier()));
+        return new GroupType<>(new GroupTypeSettings<>(
+                name(), type.parts(), type.isService(), type.template(), all, type.ownApplier()));
     }
 
     /**
@@ -330,22 +330,22 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      * locks. By default, a host's groups share a thread pool.
      */
     public GroupType<C, R, S> ownApplier(boolean value) {
-        return new GroupType<>(
-                new TypeSettings<>(name(), type.parts(), type.isService(), type.template(), type.listeners(), value));
+        return new GroupType<>(new GroupTypeSettings<>(
+                name(), type.parts(), type.isService(), type.template(), type.listeners(), value));
     }
 
     private GroupType<C, R, S> with(Consumer<RaftBuilder<C, R, S>> change) {
-        Settings<C, R, S> changed = type.template().copy();
+        MemberConfiguration<C, R, S> changed = type.template().copy();
         change.accept(new RaftBuilder<>(changed));
         return with(changed);
     }
 
-    private GroupType<C, R, S> with(Settings<C, R, S> changed) {
-        return new GroupType<>(new TypeSettings<>(
+    private GroupType<C, R, S> with(MemberConfiguration<C, R, S> changed) {
+        return new GroupType<>(new GroupTypeSettings<>(
                 name(), type.parts(), type.isService(), changed, type.listeners(), type.ownApplier()));
     }
 
-    TypeSettings<C, R, S> settings() {
+    GroupTypeSettings<C, R, S> settings() {
         return type;
     }
 

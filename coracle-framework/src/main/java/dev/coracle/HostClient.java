@@ -5,22 +5,22 @@ import dev.coracle.effects.GapReport;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.application.GuardedRequestObserver;
 import dev.coracle.internal.backup.GroupSelection;
-import dev.coracle.internal.base.HostAndPort;
-import dev.coracle.internal.base.Kinds;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.AddressValidator;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.client.ClientOrigin;
+import dev.coracle.internal.client.ClientRequestOrigin;
 import dev.coracle.internal.client.GroupAdministration;
-import dev.coracle.internal.client.GroupClients;
-import dev.coracle.internal.client.HostBackups;
+import dev.coracle.internal.client.GroupRouteCache;
+import dev.coracle.internal.client.HostBackupDownloader;
 import dev.coracle.internal.client.LiveRestore;
 import dev.coracle.internal.client.OperatorCalls;
 import dev.coracle.internal.client.PlacementClient;
-import dev.coracle.internal.hosts.root.RootRules;
-import dev.coracle.internal.membership.RemoveLostTask;
-import dev.coracle.internal.membership.RemoveTask;
-import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
+import dev.coracle.internal.membership.RemoveLostHostTask;
+import dev.coracle.internal.membership.RemoveMemberTask;
+import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.version.RequireVersionTask;
 import io.grpc.ChannelCredentials;
@@ -59,7 +59,7 @@ import org.slf4j.LoggerFactory;
  * methods except {@link #client}, {@link #shards} and {@link #members} require an administrator's certificate.
  */
 public final class HostClient implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
     private static final long MAX_OPERATOR_BYTES = 1 << 20;
     private static final Pattern SHARD_NUMBER = Pattern.compile("/\\d{1,9}$");
 
@@ -93,7 +93,7 @@ public final class HostClient implements AutoCloseable {
          * @throws IllegalArgumentException if an address is invalid
          */
         public Builder addresses(List<String> values) {
-            values.forEach(value -> HostAndPort.require("addresses", value, 1));
+            values.forEach(value -> AddressValidator.require("addresses", value, 1));
             addresses.addAll(values);
             return this;
         }
@@ -190,11 +190,11 @@ public final class HostClient implements AutoCloseable {
         }
     }
 
-    private final ClientOrigin root;
+    private final ClientRequestOrigin root;
 
-    private final PendingRequests rootRequests;
+    private final PendingRequestTracker rootRequests;
     private final OperatorCalls calls;
-    private final GroupClients groups;
+    private final GroupRouteCache groups;
     private final GroupAdministration administration;
     private final PlacementClient placement;
     private final Supplier<Long> nonces;
@@ -202,18 +202,18 @@ public final class HostClient implements AutoCloseable {
     private final Map<String, KnownShards> knownShards = new ConcurrentHashMap<>();
 
     private HostClient(Builder builder, World world) {
-        Caller caller = world.networks().caller(builder.credentials, Kinds.HOST);
+        Caller caller = world.networks().caller(builder.credentials, ClusterKinds.HOST);
         World.Worker worker = world.threads().worker("coracle-client");
         Duration timeout = builder.requestTimeout;
-        root = new ClientOrigin(
-                new ClientOrigin.Options(
+        root = new ClientRequestOrigin(
+                new ClientRequestOrigin.Options(
                         builder.addresses, builder.clusterName, builder.repeatLostQueries, builder.callbackExecutor),
                 world,
                 caller,
                 worker);
-        rootRequests = new PendingRequests(root, MAX_OPERATOR_BYTES, timeout);
+        rootRequests = new PendingRequestTracker(root, MAX_OPERATOR_BYTES, timeout);
         calls = new OperatorCalls(root.cluster(), caller, worker, root, timeout);
-        groups = new GroupClients(root, worker, builder.maxPendingBytes, timeout, builder.requestObserver);
+        groups = new GroupRouteCache(root, worker, builder.maxPendingBytes, timeout, builder.requestObserver);
         administration = new GroupAdministration(calls, groups, caller);
         placement = new PlacementClient(calls);
         nonces = world.random()::nextLong;
@@ -257,19 +257,19 @@ public final class HostClient implements AutoCloseable {
             return (Shards<C, R>) known.shards();
         }
         int count = groups.countShards(GroupNames.require("name", name), type.settings());
-        List<GroupClients.Group> ways = new ArrayList<>();
+        List<GroupRouteCache.Group> ways = new ArrayList<>();
         Shards<C, R> shards = new Shards<>(name, count, shard -> {
-            GroupClients.Group way = groups.shard(shard, type.settings(), name, count);
+            GroupRouteCache.Group way = groups.shard(shard, type.settings(), name, count);
             ways.add(way);
             return clientOf(way, type);
         });
         knownShards.put(
-                name, new KnownShards(type, shards, () -> ways.stream().anyMatch(GroupClients.Group::isDeleted)));
+                name, new KnownShards(type, shards, () -> ways.stream().anyMatch(GroupRouteCache.Group::isDeleted)));
         return shards;
     }
 
     private <C, R extends @Nullable Object> RaftClient<C, R> clientOf(
-            GroupClients.Group group, GroupType<C, R, ?> type) {
+            GroupRouteCache.Group group, GroupType<C, R, ?> type) {
         return new RaftClient<>(
                 type.settings(), group.requests(), group.gate(), nonces, calls::checkAdministrator, group::members);
     }
@@ -621,7 +621,7 @@ public final class HostClient implements AutoCloseable {
     }
 
     private List<String> writeBackup(GroupSelection selection, OutputStream out) throws IOException {
-        HostBackups backup = new HostBackups(calls, nonces.get());
+        HostBackupDownloader backup = new HostBackupDownloader(calls, nonces.get());
         backup.write(selection, out);
         return backup.warnings();
     }
@@ -633,7 +633,7 @@ public final class HostClient implements AutoCloseable {
      * @throws IOException if writing fails or the group cannot be backed up
      */
     public void backupGroup(String name, OutputStream out) throws IOException {
-        new HostBackups(calls, nonces.get()).writeGroup(name, out);
+        new HostBackupDownloader(calls, nonces.get()).writeGroup(name, out);
     }
 
     /**
@@ -643,11 +643,11 @@ public final class HostClient implements AutoCloseable {
      * @return a future that completes when the host has been removed
      */
     public CompletableFuture<@Nullable Void> remove(long hostId) {
-        return rootRequests.sendVoid(new RemoveTask(hostId), removalTimeout());
+        return rootRequests.sendVoid(new RemoveMemberTask(hostId), removalTimeout());
     }
 
     private Duration removalTimeout() {
-        return RootRules.removalTimeout(rootRequests.timeout(), CatalogueState.MAX_REPLICAS);
+        return RootGroupMembershipPolicy.removalTimeout(rootRequests.timeout(), CatalogueState.MAX_REPLICAS);
     }
 
     /**
@@ -658,7 +658,7 @@ public final class HostClient implements AutoCloseable {
      * @return a future that completes when the host has been removed
      */
     public CompletableFuture<@Nullable Void> removeLost(long hostId) {
-        return rootRequests.sendVoid(new RemoveLostTask(hostId));
+        return rootRequests.sendVoid(new RemoveLostHostTask(hostId));
     }
 
     /**

@@ -1,12 +1,12 @@
 package dev.coracle;
 
-import dev.coracle.internal.application.ApplicationCode;
-import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.ClusterKinds;
 import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.checkpoint.Checkpoints;
-import dev.coracle.internal.directory.StoredHost;
+import dev.coracle.internal.checkpoint.CheckpointDirectories;
+import dev.coracle.internal.directory.HostDirectoryReader;
 import dev.coracle.internal.inspect.EntryPrinter;
-import dev.coracle.internal.inspect.FoundLog;
+import dev.coracle.internal.inspect.InspectedLog;
 import dev.coracle.internal.inspect.LogFinder;
 import dev.coracle.internal.inspect.MetadataPrinter;
 import dev.coracle.node.Disk;
@@ -125,14 +125,14 @@ public final class Inspector<C> {
     }
 
     /** Returns the inspectors to try on a log, in order. */
-    private List<Inspector<?>> candidates(FoundLog found) {
+    private List<Inspector<?>> candidates(InspectedLog found) {
         if (found.file() == null) {
             return List.of(this);
         }
-        if (found.kind().equals(Kinds.HOST)) {
+        if (found.kind().equals(ClusterKinds.HOST)) {
             return List.of(new Inspector<>(CatalogueCommand.CODEC, CatalogueCommand::toString));
         }
-        return found.kind().equals(Kinds.NONE)
+        return found.kind().equals(ClusterKinds.NONE)
                 ? Stream.concat(Stream.of(this), others.values().stream()).toList()
                 : List.of(others.getOrDefault(found.kind(), this));
     }
@@ -187,7 +187,7 @@ public final class Inspector<C> {
      */
     public static Optional<String> findCheckpointDamage(Path snapshots) {
         Disk files = new FileDisk();
-        return new Checkpoints(files, FileSnapshotStore.forReading(files, snapshots, 0)).findDamage();
+        return new CheckpointDirectories(files, FileSnapshotStore.forReading(files, snapshots, 0)).findDamage();
     }
 
     /**
@@ -197,11 +197,11 @@ public final class Inspector<C> {
      * @throws StorageException if the path is not a host's data directory, or its journal or root group cannot be read
      */
     public static Map<String, Path> groupDirectories(Path dataDirectory) throws StorageException {
-        StoredHost host = StoredHost.read(new FileDisk(), dataDirectory);
+        HostDirectoryReader host = HostDirectoryReader.read(new FileDisk(), dataDirectory);
         return host.groups().stream().collect(Collectors.toMap(name -> name, host::directoryOf));
     }
 
-    private @Nullable String summary(InputStream state, FoundLog found, Consumer<String> notes) {
+    private @Nullable String summary(InputStream state, InspectedLog found, Consumer<String> notes) {
         try {
             for (Inspector<?> candidate : candidates(found)) {
                 if (candidate.snapshotFormatter != null) {
@@ -211,7 +211,7 @@ public final class Inspector<C> {
         } catch (IOException | RuntimeException e) {
             // If the directory records no cluster kind, the snapshot may belong to another application, so the failure
             // is not reported.
-            if (!found.kind().equals(Kinds.NONE)) {
+            if (!found.kind().equals(ClusterKinds.NONE)) {
                 notes.accept("the state in the newest snapshot cannot be read: " + e);
             }
         }
@@ -220,8 +220,8 @@ public final class Inspector<C> {
 
     private Optional<String> decoded(byte[] data) {
         try {
-            return Optional.ofNullable(ApplicationCode.call(bytes -> formatter.format(codec.decode(bytes)), data));
-        } catch (ApplicationCode.FailedException e) {
+            return Optional.ofNullable(ApplicationCodeGuard.call(bytes -> formatter.format(codec.decode(bytes)), data));
+        } catch (ApplicationCodeGuard.FailedException e) {
             return Optional.empty();
         }
     }

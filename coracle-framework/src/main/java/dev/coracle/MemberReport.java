@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.status.ClusterProblems;
 import dev.coracle.internal.status.StatusCall;
 import dev.coracle.node.Vitals;
@@ -205,7 +205,7 @@ public record MemberReport(
                 level,
                 applicationVersion,
                 transfers,
-                new Version(level, applicationVersion).level(),
+                new CompatibilityVersion(level, applicationVersion).level(),
                 Heap.UNKNOWN,
                 0);
     }
@@ -308,12 +308,12 @@ public record MemberReport(
      * Returns true if the member is running, but is too old to {@linkplain #isAnswered respond} with a status report.
      */
     public boolean isOld() {
-        return level == Version.FIRST_LEVEL;
+        return level == CompatibilityVersion.FIRST_LEVEL;
     }
 
     /** Returns true if the member's state machine is a {@link DiskStateMachine}. */
     public boolean onDisk() {
-        return level == Version.STATED_ON_DISK;
+        return level == CompatibilityVersion.STATED_ON_DISK;
     }
 
     /**
@@ -325,6 +325,6 @@ public record MemberReport(
             return version;
         }
         return (version.isEmpty() ? "" : version + ", ") + "level " + formatLevel + (onDisk() ? " on disk" : "")
-                + (level < Version.STATED_LEVEL ? "" : ", application " + applicationVersion);
+                + (level < CompatibilityVersion.STATED_LEVEL ? "" : ", application " + applicationVersion);
     }
 }

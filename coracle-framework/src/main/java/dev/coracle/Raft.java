@@ -4,24 +4,24 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Once;
-import dev.coracle.internal.backup.Backup;
 import dev.coracle.internal.backup.BackupSource;
-import dev.coracle.internal.backup.LastBackup;
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.backup.GroupBackupFormat;
+import dev.coracle.internal.backup.LastBackupTracker;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.command.SessionWindow;
-import dev.coracle.internal.effects.leader.ControlClient;
-import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.effects.leader.EffectAdminClient;
+import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.hosts.replicas.PendingReplica;
-import dev.coracle.internal.hosts.replicas.ReplicaCalls;
+import dev.coracle.internal.hosts.replicas.ReplicaCallHandler;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.membership.LeaveJointTask;
-import dev.coracle.internal.membership.RemoveTask;
-import dev.coracle.internal.membership.TransferTask;
+import dev.coracle.internal.membership.RemoveMemberTask;
+import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.request.PendingRequests;
-import dev.coracle.internal.status.StopSurvey;
-import dev.coracle.internal.verify.Verifier;
+import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.status.SafeStopEvaluator;
+import dev.coracle.internal.verify.ClusterStateVerifier;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import dev.coracle.node.SnapshotStore;
@@ -391,7 +391,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     public CompletableFuture<StopCheck> canStop(long id) {
         return inspect((engine, reply) -> engine.reports()
-                .collect(deadline(), Replies.onDone(reply, reports -> reply.done(StopSurvey.ofMember(id, reports)))));
+                .collect(
+                        deadline(),
+                        ReplyCallbacks.onDone(reply, reports -> reply.done(SafeStopEvaluator.ofMember(id, reports)))));
     }
 
     /**
@@ -410,18 +412,18 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     private CompletableFuture<Verification> verify(GroupEngine<C, R, S> engine, Duration timeout) {
-        PendingRequests requests = engine.requests();
-        Verifier verifier = engine.newVerifier(requests.deadline(timeout));
-        Promise<Verification> promise = requests.newPromise();
-        PendingRequests.Request<Verification> request =
-                requests.newRequest(promise, PendingRequests.REQUEST_OVERHEAD_BYTES);
+        PendingRequestTracker requests = engine.requests();
+        ClusterStateVerifier verifier = engine.newVerifier(requests.deadline(timeout));
+        RequestPromise<Verification> promise = requests.newPromise();
+        PendingRequestTracker.Request<Verification> request =
+                requests.newRequest(promise, PendingRequestTracker.REQUEST_OVERHEAD_BYTES);
         if (!request.tryAdmit()) {
             return promise;
         }
         if (dialect() == Dialect.NATIVE) {
             verifier.run(members(), request);
         } else {
-            request.failed(Replies.refused("a cluster of raft-rs's dialect cannot be verified"));
+            request.failed(ReplyCallbacks.refused("a cluster of raft-rs's dialect cannot be verified"));
         }
         return promise;
     }
@@ -436,7 +438,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** Returns the administrative operations for this group's pending events, timers and messages. */
     public EffectsControl effects() {
-        return ControlClient.of(engine().requests(), engine().effects().control());
+        return EffectAdminClient.of(engine().requests(), engine().effects().control());
     }
 
     /**
@@ -445,7 +447,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @return a future that completes when that voter is the leader
      */
     public CompletableFuture<@Nullable Void> transferLeadership(long id) {
-        return send(new TransferTask(id));
+        return send(new TransferLeadershipTask(id));
     }
 
     /**
@@ -458,7 +460,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     public void campaign() {
         RaftNode node = running() == null ? null : engine().node().get();
         if (node != null) {
-            node.campaign(deadline(), Replies.ignored());
+            node.campaign(deadline(), ReplyCallbacks.ignored());
         }
     }
 
@@ -472,7 +474,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> stepDown(long term) {
         return this.<@Nullable Void>inspect((engine, reply) ->
-                engine.leadership().stepDown(term, deadline(), Replies.onDone(reply, done -> reply.done(null))));
+                engine.leadership().stepDown(term, deadline(), ReplyCallbacks.onDone(reply, done -> reply.done(null))));
     }
 
     /**
@@ -496,9 +498,10 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     public CompletableFuture<Long> snapshot() {
         return request(engine -> {
-            Promise<Long> promise = engine.requests().newPromise();
+            RequestPromise<Long> promise = engine.requests().newPromise();
             Reply<Long> answer = engine.requests().newRequest(promise, 0);
-            engine.snapshots().take(deadline(), Replies.onDone(answer, snapshot -> answer.done(snapshot.index())));
+            engine.snapshots()
+                    .take(deadline(), ReplyCallbacks.onDone(answer, snapshot -> answer.done(snapshot.index())));
             return promise;
         });
     }
@@ -519,10 +522,13 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         if (dialect() != Dialect.NATIVE) {
             throw new IllegalStateException(BackupSource.NO_BACKUPS);
         }
-        PendingRequests requests = engine().requests();
-        Promise<BackupSource.Opened> promise = requests.newPromise();
+        PendingRequestTracker requests = engine().requests();
+        RequestPromise<BackupSource.Opened> promise = requests.newPromise();
         engine().backups()
-                .open(requests.deadline(PendingRequests.MAX_TIMEOUT), requests.newRequest(promise, 0), promise::fail);
+                .open(
+                        requests.deadline(PendingRequestTracker.MAX_TIMEOUT),
+                        requests.newRequest(promise, 0),
+                        promise::fail);
         BackupSource.Opened opened;
         try {
             opened = await(promise);
@@ -533,7 +539,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
             throw e;
         }
         try (SnapshotStore.Source source = opened.source()) {
-            Backup.write(opened.head(), source.data(), entries -> {}, out);
+            GroupBackupFormat.write(opened.head(), source.data(), entries -> {}, out);
         }
         if (!hosted) {
             recordBackup(out);
@@ -541,9 +547,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     void recordBackup(OutputStream out) throws IOException {
-        if (LastBackup.flush(out)) {
-            Promise<Done> recorded = engine().callbacks().newUnguardedPromise();
-            engine().context().lastBackup().completed(() -> recorded.answer(Done.DONE));
+        if (LastBackupTracker.flush(out)) {
+            RequestPromise<VoidResult> recorded = engine().callbacks().newUnguardedPromise();
+            engine().context().lastBackup().completed(() -> recorded.answer(VoidResult.DONE));
             recorded.join();
         }
     }
@@ -589,7 +595,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         if (hosted) {
             return refuseChange();
         }
-        return id == id() ? leave() : send(new RemoveTask(id));
+        return id == id() ? leave() : send(new RemoveMemberTask(id));
     }
 
     /**
@@ -610,7 +616,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     private CompletableFuture<@Nullable Void> refuseChange() {
         return engineOrRoot()
                 .requests()
-                .withoutResult(reply -> reply.failed(Replies.refused(ReplicaCalls.MEMBERS_FOLLOW_HOSTS)));
+                .withoutResult(reply -> reply.failed(ReplyCallbacks.refused(ReplicaCallHandler.MEMBERS_FOLLOW_HOSTS)));
     }
 
     /**
@@ -683,7 +689,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return engine == null ? this.<T>notRunning() : start.apply(engine);
     }
 
-    private CompletableFuture<@Nullable Void> send(LeaderTask<Done> task) {
+    private CompletableFuture<@Nullable Void> send(LeaderTask<VoidResult> task) {
         return this.<@Nullable Void>request(engine -> engine.requests().sendVoid(task));
     }
 
@@ -691,7 +697,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     private <T extends @Nullable Object> CompletableFuture<T> inspect(
             BiConsumer<GroupEngine<C, R, S>, Reply<T>> start) {
         return this.<T>request(engine -> {
-            Promise<T> promise = engine.callbacks().newUnguardedPromise();
+            RequestPromise<T> promise = engine.callbacks().newUnguardedPromise();
             start.accept(engine, engine.requests().newRequest(promise, 0));
             return promise;
         });

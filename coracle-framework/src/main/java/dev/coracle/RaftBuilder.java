@@ -5,15 +5,15 @@ import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
-import dev.coracle.internal.application.GuardedObserver;
 import dev.coracle.internal.application.GuardedRequestObserver;
-import dev.coracle.internal.base.HostAndPort;
+import dev.coracle.internal.application.GuardedStorageObserver;
+import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.process.ProcessEngine;
-import dev.coracle.internal.settings.EntryName;
-import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.ClusterEntryId;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.TopicPublisher;
-import dev.coracle.internal.settings.UnusedSettings;
+import dev.coracle.internal.settings.UnusedSettingsDetector;
 import dev.coracle.internal.world.RealThreads;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
@@ -53,10 +53,10 @@ import org.jspecify.annotations.Nullable;
  * @param <S> the type of the state machine
  */
 public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
-    private final Settings<C, R, S> settings;
+    private final MemberConfiguration<C, R, S> settings;
 
     RaftBuilder(S machine, Codec<C> commands, Codec<R> results) {
-        this(new Settings<>(
+        this(new MemberConfiguration<>(
                 Objects.requireNonNull(machine, "machine"),
                 Objects.requireNonNull(commands, "commands"),
                 Objects.requireNonNull(results, "results")));
@@ -72,7 +72,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * Creates a builder that validates values and writes them to the given settings. The builders of hosts and group
      * types reuse it.
      */
-    RaftBuilder(Settings<C, R, S> settings) {
+    RaftBuilder(MemberConfiguration<C, R, S> settings) {
         this.settings = settings;
     }
 
@@ -159,7 +159,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      *     included
      */
     public RaftBuilder<C, R, S> bootstrap(String... companionAddresses) {
-        settings.mode = new Settings.Mode.Create(List.of(companionAddresses));
+        settings.mode = new MemberConfiguration.Mode.Create(List.of(companionAddresses));
         return this;
     }
 
@@ -176,7 +176,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         if (memberAddresses.length == 0) {
             throw new IllegalArgumentException(settings.name("join") + ": give the address of at least one member");
         }
-        settings.mode = new Settings.Mode.Join(List.of(memberAddresses));
+        settings.mode = new MemberConfiguration.Mode.Join(List.of(memberAddresses));
         return this;
     }
 
@@ -232,7 +232,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         int leaders = 0;
         int learners = 0;
         for (Member member : members) {
-            HostAndPort.require(name, member.address(), 1);
+            AddressValidator.require(name, member.address(), 1);
             if (!ids.add(member.id())) {
                 throw new IllegalArgumentException(
                         name + ": the id " + Long.toUnsignedString(member.id()) + " is there twice");
@@ -251,7 +251,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         }
         List<Member> sorted = new ArrayList<>(members);
         sorted.sort((a, b) -> Long.compareUnsigned(a.id(), b.id()));
-        settings.mode = new Settings.Mode.Listed(List.copyOf(sorted));
+        settings.mode = new MemberConfiguration.Mode.Listed(List.copyOf(sorted));
         return this;
     }
 
@@ -284,12 +284,12 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         }
         Set<String> sorted = new TreeSet<>();
         for (String address : addresses) {
-            HostAndPort.require(name, address, 1);
+            AddressValidator.require(name, address, 1);
             if (!sorted.add(address)) {
                 throw new IllegalArgumentException(name + ": the address " + address + " is there twice");
             }
         }
-        settings.mode = new Settings.Mode.Founders(List.copyOf(sorted));
+        settings.mode = new MemberConfiguration.Mode.Founders(List.copyOf(sorted));
         return this;
     }
 
@@ -587,7 +587,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * @param entry the entry as {@code CLUSTER:INDEX}, as given in the message of the {@link StopReason}
      */
     public RaftBuilder<C, R, S> skipEntry(String entry) {
-        EntryName parsed = EntryName.parse(settings.name("skipEntry"), Objects.requireNonNull(entry, "skipEntry"));
+        ClusterEntryId parsed =
+                ClusterEntryId.parse(settings.name("skipEntry"), Objects.requireNonNull(entry, "skipEntry"));
         settings.skippedEntries = Stream.concat(settings.skippedEntries.stream(), Stream.of(parsed))
                 .toList();
         return this;
@@ -759,7 +760,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * continues.
      */
     public RaftBuilder<C, R, S> storageObserver(StorageObserver value) {
-        settings.storageObserver = new GuardedObserver(Objects.requireNonNull(value, "storageObserver"));
+        settings.storageObserver = new GuardedStorageObserver(Objects.requireNonNull(value, "storageObserver"));
         return this;
     }
 
@@ -861,10 +862,10 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      *     the state machine itself
      */
     public Raft<C, R, S> start(World world, StateMachine<C, R> observer) throws StartException, StorageException {
-        Settings<C, R, S> checked = settings.copy();
+        MemberConfiguration<C, R, S> checked = settings.copy();
         checked.applied = observer;
         checked.check();
-        UnusedSettings.log(UnusedSettings.ofMember(checked));
+        UnusedSettingsDetector.log(UnusedSettingsDetector.ofMember(checked));
         if (checked.isOnDisk() || checked.hasEffects()) {
             // These features need the native dialect, so the member must not adopt another one when it joins a cluster.
             checked.dialect = Dialect.NATIVE;

@@ -3,23 +3,23 @@ package dev.coracle;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.application.GuardedRequestObserver;
-import dev.coracle.internal.base.HostAndPort;
-import dev.coracle.internal.client.ClientOrigin;
+import dev.coracle.internal.base.AddressValidator;
+import dev.coracle.internal.client.ClientRequestOrigin;
 import dev.coracle.internal.client.OperatorCalls;
 import dev.coracle.internal.client.ResultUnwrapper;
 import dev.coracle.internal.client.StoreCaller;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.SessionWindow;
-import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestTraces;
 import dev.coracle.internal.rpc.ClusterIdentity;
-import dev.coracle.internal.settings.Needs;
-import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.GroupTypeSettings;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.StoreOverrides;
-import dev.coracle.internal.settings.TypeSettings;
-import dev.coracle.internal.settings.UnusedSettings;
-import dev.coracle.internal.settings.Version;
-import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.internal.settings.UnusedSettingsDetector;
+import dev.coracle.internal.state.NativeLogFormat;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.transport.ByteBudget;
 import io.grpc.ChannelCredentials;
@@ -99,7 +99,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
          * @throws IllegalArgumentException if an address is invalid
          */
         public Builder<C, R> addresses(List<String> values) {
-            values.forEach(value -> HostAndPort.require("addresses", value, 1));
+            values.forEach(value -> AddressValidator.require("addresses", value, 1));
             addresses.addAll(values);
             return this;
         }
@@ -256,7 +256,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         public RaftClient<C, R> open(World world) {
             require(!addresses.isEmpty(), "addresses", "none", "must be given: that of one member at least");
             if (kind.equals(ClusterKind.STORE)) {
-                UnusedSettings.log(storeOverrides.warnings());
+                UnusedSettingsDetector.log(storeOverrides.warnings());
             }
             return new RaftClient<>(this, world);
         }
@@ -269,20 +269,20 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
 
     /** Creates the client for one hosted group. It is closed together with the host or host client that created it. */
     RaftClient(
-            TypeSettings<C, R, ?> type,
-            PendingRequests requests,
+            GroupTypeSettings<C, R, ?> type,
+            PendingRequestTracker requests,
             VersionGate gate,
             Supplier<Long> nonces,
             Supplier<CompletableFuture<?>> administratorCheck,
             Supplier<List<Member>> members) {
-        Settings<C, R, ?> settings = type.template();
+        MemberConfiguration<C, R, ?> settings = type.template();
         this.commands = new CommandSender<>(
                 new CommandSender.Options<>(
                         settings.commands,
                         settings.results,
                         settings.commandCheck,
                         settings::neededBy,
-                        NativeFormat.INSTANCE,
+                        NativeLogFormat.INSTANCE,
                         nonces,
                         settings.maxEntryBytes,
                         setting -> setting),
@@ -299,8 +299,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 ? new StoreCaller(callers)
                 : callers.apply(builder.kind.toString());
         World.Worker worker = world.threads().worker("coracle-client");
-        ClientOrigin origin = new ClientOrigin(
-                new ClientOrigin.Options(
+        ClientRequestOrigin origin = new ClientRequestOrigin(
+                new ClientRequestOrigin.Options(
                         builder.addresses, builder.clusterName, builder.repeatLostQueries, builder.callbackExecutor),
                 world,
                 caller,
@@ -320,13 +320,14 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                         codec,
                         ResultUnwrapper.around(builder.results, origin.cluster()),
                         builder.commandCheck,
-                        command ->
-                                Needs.of(Version.needed(command, codec, 0, commandVersion.applyAsInt(command)), true),
-                        NativeFormat.INSTANCE,
+                        command -> CommandRequirements.of(
+                                CompatibilityVersion.needed(command, codec, 0, commandVersion.applyAsInt(command)),
+                                true),
+                        NativeLogFormat.INSTANCE,
                         world.random()::nextLong,
                         builder.maxEntryBytes,
                         setting -> setting),
-                new PendingRequests(
+                new PendingRequestTracker(
                         origin,
                         builder.maxPendingBytes,
                         ByteBudget.Share.UNLIMITED,

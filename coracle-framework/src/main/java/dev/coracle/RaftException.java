@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.application.ApplicationCodeGuard;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -100,7 +100,7 @@ public final class RaftException extends RuntimeException {
                         cause instanceof TimeoutException ? Kind.TIMED_OUT : Kind.UNKNOWN,
                         Certainty.UNKNOWN,
                         null,
-                        ApplicationCode.describe(cause),
+                        ApplicationCodeGuard.describe(cause),
                         cause);
     }
 

@@ -1,22 +1,22 @@
 package dev.coracle;
 
 import dev.coracle.internal.backup.GroupSelection;
-import dev.coracle.internal.backup.HostBackup;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.backup.HostBackupHeader;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.hosts.Declarations;
+import dev.coracle.internal.hosts.GroupDeclarations;
 import dev.coracle.internal.hosts.RunningHost;
 import dev.coracle.internal.hosts.replicas.LocalClient;
 import dev.coracle.internal.hosts.replicas.PendingReplica;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
-import dev.coracle.internal.hosts.root.RootRules;
+import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
 import dev.coracle.internal.member.GroupEngine;
-import dev.coracle.internal.membership.RemoveTask;
-import dev.coracle.internal.request.PendingRequests;
-import dev.coracle.internal.settings.TypeSettings;
+import dev.coracle.internal.membership.RemoveMemberTask;
+import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -57,13 +57,13 @@ import org.jspecify.annotations.Nullable;
 public final class RaftHost implements AutoCloseable {
     private final RunningHost host;
     private final Raft<?, ?, ?> root;
-    private final Declarations declarations;
+    private final GroupDeclarations declarations;
     private final World world;
 
     /** The clients of each set of shards by name, created on first use. */
     private final Map<String, KnownShards> shards = new ConcurrentHashMap<>();
 
-    RaftHost(RunningHost host, Raft<?, ?, ?> root, Declarations declarations, World world) {
+    RaftHost(RunningHost host, Raft<?, ?, ?> root, GroupDeclarations declarations, World world) {
         this.world = world;
         this.host = host;
         this.root = root;
@@ -104,7 +104,7 @@ public final class RaftHost implements AutoCloseable {
      */
     @SuppressWarnings("unchecked") // Safe, because the type's name is checked.
     public <C, R extends @Nullable Object> Shards<C, R> shards(String name, GroupType<C, R, ?> type) {
-        Declarations.Declared declared = declarations.named(name);
+        GroupDeclarations.Declared declared = declarations.named(name);
         if (declared == null || declared.shards() == 0) {
             throw new IllegalArgumentException(
                     "shards: \"" + name + "\" is not declared as a set of shards; this host declares " + declarations);
@@ -214,7 +214,7 @@ public final class RaftHost implements AutoCloseable {
     public CompletableFuture<Boolean> delete(String name) {
         return host.request((deadlineNanos, reply) -> host.admin()
                 .deleter()
-                .delete(name, deadlineNanos, Replies.onDone(reply, report -> reply.done(report.existed()))));
+                .delete(name, deadlineNanos, ReplyCallbacks.onDone(reply, report -> reply.done(report.existed()))));
     }
 
     /**
@@ -340,8 +340,9 @@ public final class RaftHost implements AutoCloseable {
     /** Returns the names of the group types that this host has declared or registered. */
     public Set<String> types() {
         return Stream.concat(
-                        declarations.all().stream().map(Declarations.Declared::type), declarations.types().stream())
-                .map(TypeSettings::name)
+                        declarations.all().stream().map(GroupDeclarations.Declared::type),
+                        declarations.types().stream())
+                .map(GroupTypeSettings::name)
                 .collect(Collectors.toUnmodifiableSet());
     }
 
@@ -472,7 +473,7 @@ public final class RaftHost implements AutoCloseable {
             return;
         }
         CatalogueState catalogue = readCatalogue();
-        HostBackup head = selection.headOf(catalogue);
+        HostBackupHeader head = selection.headOf(catalogue);
         List<GroupRow> rows = head.groups().stream().map(catalogue::require).toList();
         boolean placed = rows.stream().anyMatch(row -> row.assignment() != null);
         boolean connected = host.replicas().hasEffects() && !selection.isSingle();
@@ -517,7 +518,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private CatalogueState readCatalogue() {
-        return Raft.await(root.read(machine -> ((Catalogue) machine).state()));
+        return Raft.await(root.read(machine -> ((GroupCatalogue) machine).state()));
     }
 
     private void backupGroup(String name, long id, OutputStream out) throws IOException, StorageException {
@@ -535,7 +536,7 @@ public final class RaftHost implements AutoCloseable {
                 RaftException.Certainty.NOT_DONE,
                 null,
                 "the replica of \"" + name + "\" does not run here: back up another host, or use a HostClient. "
-                        + HostBackup.LEAVE_OUT,
+                        + HostBackupHeader.LEAVE_OUT,
                 null);
     }
 
@@ -585,7 +586,7 @@ public final class RaftHost implements AutoCloseable {
      * @return a future that completes when the host has been removed
      */
     public CompletableFuture<@Nullable Void> remove(long hostId) {
-        return hostId == id() ? leave() : requests().sendVoid(new RemoveTask(hostId), removalTimeout());
+        return hostId == id() ? leave() : requests().sendVoid(new RemoveMemberTask(hostId), removalTimeout());
     }
 
     /**
@@ -598,7 +599,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private Duration removalTimeout() {
-        return RootRules.removalTimeout(
+        return RootGroupMembershipPolicy.removalTimeout(
                 requests().timeout(), Math.min(host.replicas().slots().size(), CatalogueState.MAX_REPLICAS));
     }
 
@@ -622,7 +623,7 @@ public final class RaftHost implements AutoCloseable {
         host.close();
     }
 
-    private PendingRequests requests() {
+    private PendingRequestTracker requests() {
         return host.root().requests();
     }
 

@@ -3,16 +3,16 @@ package dev.coracle;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
-import dev.coracle.internal.base.Kinds;
-import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.base.ClusterKinds;
 import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.hosts.Declarations;
+import dev.coracle.internal.hosts.GroupDeclarations;
 import dev.coracle.internal.hosts.RunningHost;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.TypeSettings;
-import dev.coracle.internal.settings.UnusedSettings;
+import dev.coracle.internal.settings.GroupTypeSettings;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.UnusedSettingsDetector;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
 import io.grpc.ChannelCredentials;
@@ -29,14 +29,14 @@ import java.util.function.UnaryOperator;
  * way as the members of a {@link RaftBuilder}.
  */
 public final class RaftHostBuilder {
-    private final Settings<CatalogueCommand, String, Catalogue> settings =
-            new Settings<>(CatalogueCommand.CODEC, Catalogue.RESULTS);
+    private final MemberConfiguration<CatalogueCommand, String, GroupCatalogue> settings =
+            new MemberConfiguration<>(CatalogueCommand.CODEC, GroupCatalogue.RESULTS);
     private final RaftBuilder<?, ?, ?> root = new RaftBuilder<>(settings);
-    private Declarations declarations = Declarations.NONE;
+    private GroupDeclarations declarations = GroupDeclarations.NONE;
     private boolean hasHeartbeatTicks;
 
     RaftHostBuilder() {
-        settings.kind = Kinds.HOST;
+        settings.kind = ClusterKinds.HOST;
         settings.dialect = Dialect.NATIVE;
         settings.commandVersion = CatalogueCommand::applicationVersion;
     }
@@ -414,38 +414,38 @@ public final class RaftHostBuilder {
 
     /** Starts the host like {@link #start()}, but in the given runtime environment, such as a simulation. */
     public RaftHost start(World world) throws StartException, StorageException {
-        Settings<CatalogueCommand, String, Catalogue> checked = settings.copy();
-        checked.setMachine(new Catalogue());
+        MemberConfiguration<CatalogueCommand, String, GroupCatalogue> checked = settings.copy();
+        checked.setMachine(new GroupCatalogue());
         if (!hasHeartbeatTicks && checked.electionTicks >= 10) {
             checked.heartbeatTicks = 2;
         }
         check(checked);
-        UnusedSettings unused = new UnusedSettings(checked);
+        UnusedSettingsDetector unused = new UnusedSettingsDetector(checked);
         RunningHost host = RunningHost.start(
                 checked,
                 declarations,
                 (type, group) -> unused.note(newReplica(type, group, checked, world)),
                 RaftHost::startService,
                 world);
-        UnusedSettings.log(unused.ofHost());
+        UnusedSettingsDetector.log(unused.ofHost());
         return new RaftHost(host, RaftBuilder.running(host.root(), world), declarations, world);
     }
 
-    private static void check(Settings<?, ?, ?> host) {
+    private static void check(MemberConfiguration<?, ?, ?> host) {
         if (host.dataDirectory == null) {
             throw new IllegalArgumentException(
                     host.name("dataDirectory") + ": is missing; a host keeps its groups there");
         }
         host.check();
         requireHostId(host, "id", host.id);
-        if (host.mode instanceof Settings.Mode.Listed listed) {
+        if (host.mode instanceof MemberConfiguration.Mode.Listed listed) {
             for (Member member : listed.members()) {
                 requireHostId(host, "members", member.id());
             }
         }
     }
 
-    private static void requireHostId(Settings<?, ?, ?> host, String setting, long id) {
+    private static void requireHostId(MemberConfiguration<?, ?, ?> host, String setting, long id) {
         host.require(
                 id == ReplicaRow.hostOf(id),
                 setting,
@@ -453,9 +453,9 @@ public final class RaftHostBuilder {
                 "must be at most " + ReplicaRow.MAX_HOST_ID + " on a host");
     }
 
-    private static Settings<?, ?, ?> newReplica(
-            TypeSettings<?, ?, ?> type, String group, Settings<?, ?, ?> host, World world) {
-        Settings<?, ?, ?> replica = type.newReplica(group, host, world);
+    private static MemberConfiguration<?, ?, ?> newReplica(
+            GroupTypeSettings<?, ?, ?> type, String group, MemberConfiguration<?, ?, ?> host, World world) {
+        MemberConfiguration<?, ?, ?> replica = type.newReplica(group, host, world);
         if (replica.stateCodec == null) {
             replica.stateCodec = RaftBuilder.stateCodecOf(replica.machine);
         }

@@ -2,26 +2,26 @@ package dev.coracle;
 
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.LastEvent;
-import dev.coracle.internal.backup.Backup;
-import dev.coracle.internal.backup.BackupHead;
-import dev.coracle.internal.backup.HostBackup;
+import dev.coracle.internal.backup.BackupHeader;
+import dev.coracle.internal.backup.GroupBackupFormat;
+import dev.coracle.internal.backup.HostBackupHeader;
 import dev.coracle.internal.backup.HostRestore;
+import dev.coracle.internal.base.ClusterKinds;
 import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
-import dev.coracle.internal.checkpoint.CheckpointStore;
-import dev.coracle.internal.checkpoint.Checkpoints;
+import dev.coracle.internal.checkpoint.CheckpointDirectories;
+import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.StoredHost;
-import dev.coracle.internal.settings.TypeSettings;
-import dev.coracle.internal.settings.Version;
-import dev.coracle.internal.state.Envelope;
-import dev.coracle.internal.state.SkipFiles;
+import dev.coracle.internal.directory.HostDirectoryReader;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.GroupTypeSettings;
+import dev.coracle.internal.state.EntryEnvelope;
+import dev.coracle.internal.state.SkippedEntryFiles;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
@@ -57,7 +57,7 @@ import java.util.function.Predicate;
 public final class StoppedHost implements AutoCloseable {
     private final World world;
     private final DataDirectory directory;
-    private final StoredHost stored;
+    private final HostDirectoryReader stored;
 
     /**
      * A backup to restore into a new cluster of hosts, together with its options. The backup's stream is not closed.
@@ -110,7 +110,7 @@ public final class StoppedHost implements AutoCloseable {
                     new HostRestore.Options(options.publishes(), listener.andThen(options.lastEvents()))));
         }
 
-        private static GroupTraits traitsOf(TypeSettings<?, ?, ?> type, String name, World world) {
+        private static GroupTraits traitsOf(GroupTypeSettings<?, ?, ?> type, String name, World world) {
             return new GroupTraits(
                     type.name(),
                     type.template().kind,
@@ -118,7 +118,7 @@ public final class StoppedHost implements AutoCloseable {
         }
     }
 
-    private StoppedHost(World world, DataDirectory directory, StoredHost stored) {
+    private StoppedHost(World world, DataDirectory directory, HostDirectoryReader stored) {
         this.world = world;
         this.directory = directory;
         this.stored = stored;
@@ -145,7 +145,7 @@ public final class StoppedHost implements AutoCloseable {
             throw new StartException(
                     StartException.Kind.NO_DATA, path + " holds no host: there is no file " + ClusterFile.NAME);
         }
-        if (!file.kind().equals(Kinds.HOST)) {
+        if (!file.kind().equals(ClusterKinds.HOST)) {
             throw new StartException(
                     StartException.Kind.REFUSED, path + " holds a single member and no host: use StoppedMember");
         }
@@ -155,10 +155,11 @@ public final class StoppedHost implements AutoCloseable {
             if (directory.member().state() == ClusterFile.State.LEFT) {
                 throw new StartException(
                         StartException.Kind.REFUSED,
-                        Ids.nameOf(file.id()) + " in " + path + " left its cluster or was removed from it, and has"
+                        MemberIds.nameOf(file.id()) + " in " + path
+                                + " left its cluster or was removed from it, and has"
                                 + " nothing that came later. Take another survivor");
             }
-            StoppedHost host = new StoppedHost(world, directory, StoredHost.read(world.disk(), path));
+            StoppedHost host = new StoppedHost(world, directory, HostDirectoryReader.read(world.disk(), path));
             done = true;
             return host;
         } finally {
@@ -284,7 +285,7 @@ public final class StoppedHost implements AutoCloseable {
         for (String group : groups) {
             logOf(group);
         }
-        HostBackup.of(stored.catalogue(), groups).write(this::backupGroup, out);
+        HostBackupHeader.of(stored.catalogue(), groups).write(this::backupGroup, out);
     }
 
     /**
@@ -320,7 +321,7 @@ public final class StoppedHost implements AutoCloseable {
                 sources.put(row.name(), bestOf(hosts, row));
             }
         }
-        HostBackup.of(catalogue, sources.keySet())
+        HostBackupHeader.of(catalogue, sources.keySet())
                 .write(
                         (group, target) ->
                                 Objects.requireNonNull(sources.get(group)).backupGroup(group, target),
@@ -352,7 +353,7 @@ public final class StoppedHost implements AutoCloseable {
                 }
             } catch (StorageException e) {
                 damage.append(". On ")
-                        .append(Ids.nameOf(host.id()))
+                        .append(MemberIds.nameOf(host.id()))
                         .append(": ")
                         .append(e.getMessage());
             }
@@ -377,8 +378,8 @@ public final class StoppedHost implements AutoCloseable {
             write(group, log, InputStream.nullInputStream(), 0, out);
             return;
         }
-        SnapshotStore snapshots = CheckpointStore.forStreams(
-                new Checkpoints(world.disk(), FileSnapshotStore.forReading(world.disk(), log.snapshots(), 0)));
+        SnapshotStore snapshots = CheckpointSnapshotStore.forStreams(new CheckpointDirectories(
+                world.disk(), FileSnapshotStore.forReading(world.disk(), log.snapshots(), 0)));
         try (SnapshotStore.Source source = snapshots.open(0, log.snapshot().id())) {
             write(group, log, source.data(), source.size(), out);
         }
@@ -408,12 +409,16 @@ public final class StoppedHost implements AutoCloseable {
                 row.traits().kind(),
                 stored.replica(group).memberId(),
                 file.incarnation());
-        Version required = stored.required().max(Version.ofHosts(row.traits().onDisk()));
+        CompatibilityVersion required =
+                stored.required().max(CompatibilityVersion.ofHosts(row.traits().onDisk()));
         Entry last = new Entry(
-                log.lastTerm(), log.lastIndex() + 1, EntryType.NORMAL, new Envelope.RequireVersion(required).encode());
-        List<Long> skipped = new SkipFiles(world.disk(), stored.directoryOf(group)).indexes();
-        Backup.write(
-                BackupHead.of(world.timeMillis(), identity, file.address(), log.snapshot(), dataBytes, last.index()),
+                log.lastTerm(),
+                log.lastIndex() + 1,
+                EntryType.NORMAL,
+                new EntryEnvelope.RequireVersion(required).encode());
+        List<Long> skipped = new SkippedEntryFiles(world.disk(), stored.directoryOf(group)).indexes();
+        GroupBackupFormat.write(
+                BackupHeader.of(world.timeMillis(), identity, file.address(), log.snapshot(), dataBytes, last.index()),
                 data,
                 sink -> {
                     log.entries()
@@ -426,7 +431,7 @@ public final class StoppedHost implements AutoCloseable {
                 out);
     }
 
-    private static void pass(Entry entry, Backup.EntrySink sink) throws IOException {
+    private static void pass(Entry entry, GroupBackupFormat.EntrySink sink) throws IOException {
         try {
             sink.accept(entry);
         } catch (StorageException e) {

@@ -3,31 +3,31 @@ package dev.coracle;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.LastEvent;
-import dev.coracle.internal.backup.Backup;
-import dev.coracle.internal.backup.BackupHead;
-import dev.coracle.internal.backup.Refounding;
+import dev.coracle.internal.backup.BackupHeader;
+import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.RestoredDigests;
+import dev.coracle.internal.backup.RestoredGroupBootstrap;
 import dev.coracle.internal.backup.RestoredLog;
-import dev.coracle.internal.backup.SmallRevisions;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Kinds;
-import dev.coracle.internal.base.Logging;
-import dev.coracle.internal.checkpoint.CheckpointStore;
-import dev.coracle.internal.checkpoint.Checkpoints;
-import dev.coracle.internal.directory.AgreementFile;
+import dev.coracle.internal.backup.StoreRevisionLimiter;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.checkpoint.CheckpointDirectories;
+import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.directory.ConfigurationReplayer;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.StoredMembers;
+import dev.coracle.internal.directory.EffectAgreementFile;
 import dev.coracle.internal.effects.state.EffectEntry;
-import dev.coracle.internal.effects.state.SourceReader;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.effects.state.LastEventReader;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.ConfChangeContextCodec;
 import dev.coracle.internal.state.LogFormat;
-import dev.coracle.internal.state.MemberContext;
 import dev.coracle.internal.state.MemberTable;
-import dev.coracle.internal.state.NativeFormat;
-import dev.coracle.internal.state.SkipFiles;
-import dev.coracle.internal.state.SnapshotHead;
+import dev.coracle.internal.state.NativeLogFormat;
+import dev.coracle.internal.state.SkippedEntryFiles;
+import dev.coracle.internal.state.SnapshotHeader;
 import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
@@ -68,7 +68,7 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  */
 public final class StoppedMember implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private static final long GROUP = 0;
     private static final int PAGE_BYTES = 1 << 20;
@@ -82,7 +82,7 @@ public final class StoppedMember implements AutoCloseable {
     private final SnapshotStore snapshots;
     private final LogStore log;
     private final LogStore.Recovered recovered;
-    private final StoredMembers members;
+    private final ConfigurationReplayer members;
     private EntryId last;
 
     private StoppedMember(
@@ -94,8 +94,8 @@ public final class StoppedMember implements AutoCloseable {
         this.snapshots = streams(world, snapshots);
         this.log = log;
         recovered = log.recover(GROUP);
-        LogFormat format = NativeFormat.INSTANCE;
-        members = new StoredMembers(
+        LogFormat format = NativeLogFormat.INSTANCE;
+        members = new ConfigurationReplayer(
                 recovered.snapshot(), format.initialConfiguration(file.firstMembers()), format.changes(), LOG::warn);
         List<EntryId> terms = recovered.terms();
         last = new EntryId(terms.get(terms.size() - 1).term(), recovered.lastIndex());
@@ -104,11 +104,11 @@ public final class StoppedMember implements AutoCloseable {
 
     /** Returns a snapshot store whose streams include the checkpoint files of a disk state machine. */
     private static SnapshotStore streams(World world, FileSnapshotStore snapshots) {
-        return CheckpointStore.forStreams(new Checkpoints(world.disk(), snapshots));
+        return CheckpointSnapshotStore.forStreams(new CheckpointDirectories(world.disk(), snapshots));
     }
 
     /** Passes each log entry after the snapshot to the sink, reading one page at a time. */
-    private void forEachEntry(Backup.EntrySink sink) throws IOException, StorageException {
+    private void forEachEntry(GroupBackupFormat.EntrySink sink) throws IOException, StorageException {
         for (long next = recovered.snapshot().index() + 1; next <= last.index(); ) {
             List<Entry> page = log.read(GROUP, next, last.index() + 1, PAGE_BYTES);
             if (page.isEmpty()) {
@@ -231,16 +231,16 @@ public final class StoppedMember implements AutoCloseable {
     public static void restore(
             InputStream backup, Path path, StoreRevisions revisions, @Nullable LogStoreFactory logStore, World world)
             throws StartException, IOException, StorageException {
-        Backup.Reader reader = new Backup.Reader(backup);
+        GroupBackupFormat.Reader reader = new GroupBackupFormat.Reader(backup);
         try (DataDirectory directory = lock(world.disk(), path, logStore)) {
             directory.beginRestore();
             FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), GROUP);
             RestoredDigests agreed = new RestoredDigests();
-            Version required;
+            CompatibilityVersion required;
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
                 required = fill(log, streams(world, snapshots), reader, agreed);
             }
-            BackupHead head = reader.head();
+            BackupHeader head = reader.head();
             ClusterFile file = RestoredLog.clusterFile(
                             head, newClusterId(world), head.clusterName(), head.id(), head.kind())
                     .withFloor(required);
@@ -260,14 +260,15 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /** Writes the backup's snapshot and entries to storage, and returns the version that the backup requires. */
-    private static Version fill(LogStore log, SnapshotStore snapshots, Backup.Reader reader, RestoredDigests agreed)
+    private static CompatibilityVersion fill(
+            LogStore log, SnapshotStore snapshots, GroupBackupFormat.Reader reader, RestoredDigests agreed)
             throws IOException, StorageException {
         log.recover(GROUP);
         long id = reader.head().id();
         RestoredLog restored = RestoredLog.fill(
                 reader,
                 id,
-                table -> table.withConfiguration(ConfState.ofVoters(id), Ids.byId()),
+                table -> table.withConfiguration(ConfState.ofVoters(id), MemberIds.byId()),
                 RestoredLog.Snapshots.of(snapshots, log),
                 entry -> log.append(GROUP, HardState.EMPTY, List.of(agreed.take(entry))));
         log.append(
@@ -295,7 +296,7 @@ public final class StoppedMember implements AutoCloseable {
         if (file.dialect() != Dialect.NATIVE) {
             fault = "is of a cluster that speaks " + ClusterFile.dialectText(file.dialect())
                     + ", whose members carry no id of their cluster: old ones could not be kept out";
-        } else if (file.kind().equals(Kinds.HOST)) {
+        } else if (file.kind().equals(ClusterKinds.HOST)) {
             fault =
                     "is a RaftHost with many groups: write a backup with `cluster backup --from DIR` or StoppedHost, and restore that";
         } else if (file.state() == ClusterFile.State.LEFT) {
@@ -307,7 +308,7 @@ public final class StoppedMember implements AutoCloseable {
         }
         if (fault != null) {
             throw new StartException(
-                    StartException.Kind.REFUSED, Ids.nameOf(file.id()) + " in " + directory.path() + " " + fault);
+                    StartException.Kind.REFUSED, MemberIds.nameOf(file.id()) + " in " + directory.path() + " " + fault);
         }
     }
 
@@ -335,13 +336,13 @@ public final class StoppedMember implements AutoCloseable {
      * time before the member is started.
      */
     public Optional<LastEvent> lastEvent() throws StorageException {
-        SourceReader reader = new SourceReader();
+        LastEventReader reader = new LastEventReader();
         EntryId snapshot = recovered.snapshot().id();
         try {
             if (snapshot.index() > 0) {
                 try (SnapshotStore.Source source = snapshots.open(GROUP, snapshot)) {
                     InputStream data = source.data();
-                    reader.readSnapshot(snapshot, SnapshotHead.read(data), data);
+                    reader.readSnapshot(snapshot, SnapshotHeader.read(data), data);
                 }
             }
             forEachEntry(reader::readEntry);
@@ -357,7 +358,7 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     private static List<Long> ids(ConfState configuration) {
-        return List.copyOf(Ids.allOf(configuration));
+        return List.copyOf(MemberIds.allOf(configuration));
     }
 
     /**
@@ -379,9 +380,9 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     private void write(InputStream data, long dataBytes, OutputStream out) throws IOException, StorageException {
-        List<Long> skipped = new SkipFiles(world.disk(), directory.path()).indexes();
-        Backup.write(
-                BackupHead.of(
+        List<Long> skipped = new SkippedEntryFiles(world.disk(), directory.path()).indexes();
+        GroupBackupFormat.write(
+                BackupHeader.of(
                         world.timeMillis(),
                         file.identity(),
                         file.address(),
@@ -393,8 +394,8 @@ public final class StoppedMember implements AutoCloseable {
                 out);
     }
 
-    private AgreementFile agreements() {
-        return new AgreementFile(world.disk(), directory.path(), file.incarnation());
+    private EffectAgreementFile agreements() {
+        return new EffectAgreementFile(world.disk(), directory.path(), file.incarnation());
     }
 
     /**
@@ -446,7 +447,7 @@ public final class StoppedMember implements AutoCloseable {
                             + "; start them, and release the publishers with `cluster effects --release`");
         }
         ClusterFile current = directory.member();
-        if (current.floor().covers(Version.EFFECTS)) {
+        if (current.floor().covers(CompatibilityVersion.EFFECTS)) {
             long term = Math.max(recovered.hardState().term(), last.term()) + 1;
             commit(List.of(new Entry(
                     term, last.index() + 1, EntryType.NORMAL, new EffectEntry.Release(current.clusterId()).encode())));
@@ -456,7 +457,7 @@ public final class StoppedMember implements AutoCloseable {
     private void maybeAddJump(List<Entry> entries, StoreRevisions revisions, long clusterId)
             throws StartException, IOException, StorageException {
         if (revisions == StoreRevisions.SMALL) {
-            SmallRevisions small = new SmallRevisions(file.kind());
+            StoreRevisionLimiter small = new StoreRevisionLimiter(file.kind());
             small.readSnapshot(snapshots, recovered.snapshot());
             forEachEntry(small::readEntry);
             entries.add(small.entryAfter(entries.get(entries.size() - 1).id(), clusterId, world.timeMillis()));
@@ -478,10 +479,11 @@ public final class StoppedMember implements AutoCloseable {
      * space for them.
      */
     private List<Entry> prepareChanges(long nowMillis) throws StorageException {
-        long term = Refounding.firstTerm(Math.max(recovered.hardState().term(), last.term()), nowMillis);
+        long term =
+                RestoredGroupBootstrap.firstTerm(Math.max(recovered.hardState().term(), last.term()), nowMillis);
         List<Entry> entries = new ArrayList<>();
         for (ConfChangeV2 change : changesToBeAlone()) {
-            byte[] data = NativeFormat.INSTANCE.changes().encode(change);
+            byte[] data = NativeLogFormat.INSTANCE.changes().encode(change);
             entries.add(new Entry(term, last.index() + 1 + entries.size(), EntryType.CONF_CHANGE_V2, data));
         }
         if (!log.makeRoom(GROUP, (long) CHANGE_BYTES * (entries.size() + 1))) {
@@ -526,7 +528,9 @@ public final class StoppedMember implements AutoCloseable {
 
     private static ConfChangeV2 change(ConfChangeType type, long id, MemberTable.Details known) {
         return new ConfChangeV2(
-                ConfChangeTransition.AUTO, List.of(new ConfChangeSingle(type, id)), MemberContext.encode(known));
+                ConfChangeTransition.AUTO,
+                List.of(new ConfChangeSingle(type, id)),
+                ConfChangeContextCodec.encode(known));
     }
 
     @Override

@@ -2,7 +2,7 @@ package dev.coracle;
 
 import dev.coracle.internal.tls.CredentialFiles;
 import dev.coracle.internal.tls.CredentialWatcher;
-import dev.coracle.internal.tls.Credentials;
+import dev.coracle.internal.tls.ReloadableCredentials;
 import dev.coracle.internal.world.RealClock;
 import dev.coracle.internal.world.RealThreads;
 import io.grpc.ChannelCredentials;
@@ -29,7 +29,7 @@ public final class TlsFiles {
     private static final World.Worker WATCHER = RealThreads.sharedWorker("coracle-certificates");
 
     private final CredentialFiles files;
-    private final Credentials credentials;
+    private final ReloadableCredentials credentials;
     private final boolean anonymous;
 
     private TlsFiles(CredentialFiles files, boolean anonymous) throws IOException {

@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.tls.Credentials;
+import dev.coracle.internal.tls.ReloadableCredentials;
 import dev.coracle.internal.world.RealClock;
 import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
@@ -23,9 +23,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * }</pre>
  */
 public final class TlsManagers {
-    private final Credentials credentials;
+    private final ReloadableCredentials credentials;
 
-    private TlsManagers(Credentials credentials) {
+    private TlsManagers(ReloadableCredentials credentials) {
         this.credentials = credentials;
     }
 
@@ -36,7 +36,7 @@ public final class TlsManagers {
      * @throws IllegalArgumentException if either manager is missing
      */
     public static TlsManagers of(KeyManager[] keys, TrustManager[] trust) {
-        return new TlsManagers(new Credentials(
+        return new TlsManagers(new ReloadableCredentials(
                 first("keys", keys, X509ExtendedKeyManager.class),
                 first("trust", trust, X509ExtendedTrustManager.class),
                 new RealClock()));

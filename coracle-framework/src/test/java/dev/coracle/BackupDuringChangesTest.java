@@ -5,7 +5,7 @@ import static dev.coracle.testsupport.Await.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.StateMachine.PinnedState;
-import dev.coracle.internal.backup.CutRequest;
+import dev.coracle.internal.backup.ConsistentBackupRequest;
 import dev.coracle.internal.rpc.CallKind;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -155,7 +155,7 @@ class BackupDuringChangesTest {
             caller.call(
                             hosts.address(1),
                             CallKind.GROUP_CUT.number(),
-                            new CutRequest(CutRequest.Step.HOLD, 7, "", 0).encode(),
+                            new ConsistentBackupRequest(ConsistentBackupRequest.Step.HOLD, 7, "", 0).encode(),
                             PATIENCE)
                     .join();
         }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.internal.member.Engines;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.state.Sessions;
+import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.testsupport.Await;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -248,7 +248,7 @@ class ClientSessionTest {
         ClientSession<String, Long> session = raft.openSession().join();
         session.propose("one").join();
         List<CompletableFuture<ClientSession<String, Long>>> others = new ArrayList<>();
-        for (int i = 0; i < Sessions.MAX_SESSIONS; i++) {
+        for (int i = 0; i < ClientSessionTable.MAX_SESSIONS; i++) {
             others.add(raft.openSession());
         }
         others.forEach(CompletableFuture::join);
@@ -282,7 +282,7 @@ class ClientSessionTest {
                 cluster.startListed(members).get(0).openSession().join();
         cluster.stop("b");
         List<CompletableFuture<Long>> answers = new ArrayList<>();
-        for (int i = 0; i < Sessions.WINDOW; i++) {
+        for (int i = 0; i < ClientSessionTable.WINDOW; i++) {
             answers.add(session.propose("line " + i));
         }
         RaftException refused = failure(() -> session.propose("more").join());
@@ -290,8 +290,8 @@ class ClientSessionTest {
         assertThat(refused.certainty()).isEqualTo(RaftException.Certainty.RETRY);
         cluster.startListed(members.get(1), members);
         answers.forEach(CompletableFuture::join);
-        assertThat(session.propose("more").join()).isEqualTo(Sessions.WINDOW + 1);
-        assertThat(session.nextSequence()).isEqualTo(Sessions.WINDOW + 2);
+        assertThat(session.propose("more").join()).isEqualTo(ClientSessionTable.WINDOW + 1);
+        assertThat(session.nextSequence()).isEqualTo(ClientSessionTable.WINDOW + 2);
     }
 
     @Test

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.StoppedHost.Source;
 import dev.coracle.contracts.Mutations;
-import dev.coracle.internal.backup.HostBackup;
+import dev.coracle.internal.backup.HostBackupHeader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -169,11 +169,11 @@ class HostBackupTest {
     @Test
     void aMutatedListOfGroupsIsRefusedOrUnchanged() throws Exception {
         byte[] sound = fixture();
-        HostBackup expected = HostBackup.read(in(sound));
+        HostBackupHeader expected = HostBackupHeader.read(in(sound));
         Mutations mutations = new Mutations("host backup", 20261228);
         for (int round = 0; round < 2_000; round++) {
             try {
-                assertThat(HostBackup.read(in(mutations.mutated(sound)))).isEqualTo(expected);
+                assertThat(HostBackupHeader.read(in(mutations.mutated(sound)))).isEqualTo(expected);
             } catch (IOException refused) {
                 // The other allowed outcome.
             }

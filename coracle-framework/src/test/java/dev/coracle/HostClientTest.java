@@ -8,11 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.ValueStateMachine.Next;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.command.ProposeTask;
-import dev.coracle.internal.request.TaskCalls;
+import dev.coracle.internal.request.LeaderTaskSender;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
-import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.transport.grpc.CallException;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
@@ -231,8 +231,9 @@ class HostClientTest {
 
         // A client of a release without kinds passes the check of the kind.
         Caller kindless = open(World.real().networks().caller(null));
-        ProposeTask<Long> command = new ProposeTask<>(Envelope.wrap(new byte[] {1}), Codec.int64());
-        assertThatThrownBy(TaskCalls.send(kindless, 0, host.raftAddress(), command, true, PATIENCE.toNanos())::join)
+        ProposeTask<Long> command = new ProposeTask<>(EntryEnvelope.wrap(new byte[] {1}), Codec.int64());
+        assertThatThrownBy(
+                        LeaderTaskSender.send(kindless, 0, host.raftAddress(), command, true, PATIENCE.toNanos())::join)
                 .hasMessageContaining("Use a HostClient");
 
         var member = open(Raft.builder(new Hosts.Sum(), Codec.int64(), Codec.int64())

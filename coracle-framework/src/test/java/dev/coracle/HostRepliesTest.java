@@ -9,8 +9,8 @@ import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.request.TaskCodec;
-import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.internal.status.HostStatusCall;
 import dev.coracle.internal.status.ReplicaReport;
 import java.util.HexFormat;
@@ -119,7 +119,7 @@ class HostRepliesTest {
                 HostStatusCall::decode);
     }
 
-    private static void mutate(String sound, Calls.Decoder<?> decoder) {
+    private static void mutate(String sound, RpcCalls.Decoder<?> decoder) {
         new Mutations("replies of hosts", SEED).read(HEX.parseHex(sound), 3000, 256 << 10, bytes -> {
             try {
                 return decoder.decode(bytes) != null;

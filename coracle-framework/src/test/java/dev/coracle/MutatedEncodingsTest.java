@@ -2,20 +2,20 @@ package dev.coracle;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.contracts.Mutations;
-import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterFile;
-import dev.coracle.internal.membership.Ticket;
+import dev.coracle.internal.membership.JoinTicket;
 import dev.coracle.internal.request.TaskCodec;
-import dev.coracle.internal.settings.Version;
-import dev.coracle.internal.state.Envelope;
-import dev.coracle.internal.state.HashChain;
-import dev.coracle.internal.state.MemberContext;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.AppliedEntryHashChain;
+import dev.coracle.internal.state.ClientSessionTable;
+import dev.coracle.internal.state.ConfChangeContextCodec;
+import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.MemberTable;
-import dev.coracle.internal.state.Sessions;
-import dev.coracle.internal.state.SnapshotHead;
+import dev.coracle.internal.state.SnapshotHeader;
 import dev.coracle.internal.version.VersionCall;
 import dev.coracle.node.Failure;
 import dev.coracle.node.FileDisk;
@@ -62,14 +62,14 @@ class MutatedEncodingsTest {
     }
 
     private static SortedMap<Long, String> peers() {
-        SortedMap<Long, String> peers = Ids.byId();
+        SortedMap<Long, String> peers = MemberIds.byId();
         peers.put(1L, "127.0.0.1:60061");
         peers.put(2L, "[::1]:60062");
         return peers;
     }
 
     private static MemberTable table() {
-        SortedMap<Long, MemberTable.Details> news = Ids.byId();
+        SortedMap<Long, MemberTable.Details> news = MemberIds.byId();
         news.put(1L, new MemberTable.Details("127.0.0.1:60061", 7));
         news.put(2L, new MemberTable.Details("[::1]:60062", 0));
         return MemberTable.EMPTY.withConfiguration(ConfState.ofVoters(1L, 2L), news);
@@ -81,34 +81,35 @@ class MutatedEncodingsTest {
         Mutations mutations = new Mutations("entries", SEED);
         SessionId session = new SessionId(5, 77);
         List<byte[]> samples = List.of(
-                Envelope.wrap(new byte[] {1, 2, 3}),
-                new Envelope.ReserveId("localhost:1", 4).encode(),
-                new Envelope.RecordMember(1, "localhost:1", 3).encode(),
-                new Envelope.OpenSession(9).encode(),
-                new Envelope.RequireVersion(new Version(3, 2)).encode(),
-                new Envelope.CloseSession(session).encode(),
-                new Envelope.InSession(session, 8, 6, new byte[] {1, 2}).encode());
+                EntryEnvelope.wrap(new byte[] {1, 2, 3}),
+                new EntryEnvelope.ReserveId("localhost:1", 4).encode(),
+                new EntryEnvelope.RecordMember(1, "localhost:1", 3).encode(),
+                new EntryEnvelope.OpenSession(9).encode(),
+                new EntryEnvelope.RequireVersion(new CompatibilityVersion(3, 2)).encode(),
+                new EntryEnvelope.CloseSession(session).encode(),
+                new EntryEnvelope.InSession(session, 8, 6, new byte[] {1, 2}).encode());
         for (byte[] sample : samples) {
-            mutate(mutations, sample, ROUNDS, Envelope::decode);
+            mutate(mutations, sample, ROUNDS, EntryEnvelope::decode);
         }
         List<ConfChangeSingle> one = List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, 4));
-        Bytes context = MemberContext.encode(new MemberTable.Details("localhost:1", 5));
+        Bytes context = ConfChangeContextCodec.encode(new MemberTable.Details("localhost:1", 5));
         mutate(
                 mutations,
                 context.array(),
                 ROUNDS,
-                bytes -> MemberContext.decode(new ConfChangeV2(ConfChangeTransition.AUTO, one, Bytes.of(bytes))));
+                bytes -> ConfChangeContextCodec.decode(
+                        new ConfChangeV2(ConfChangeTransition.AUTO, one, Bytes.of(bytes))));
     }
 
     @Test
     void headsOfSnapshots() throws Exception {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        new SnapshotHead(table(), Sessions.none(), new HashChain.Point(1, 2, 3)).write(out);
+        new SnapshotHeader(table(), ClientSessionTable.none(), new AppliedEntryHashChain.Point(1, 2, 3)).write(out);
         mutate(
                 new Mutations("heads of snapshots", SEED),
                 out.toByteArray(),
                 ROUNDS,
-                bytes -> SnapshotHead.read(new ByteArrayInputStream(bytes)));
+                bytes -> SnapshotHeader.read(new ByteArrayInputStream(bytes)));
     }
 
     @Test
@@ -117,12 +118,12 @@ class MutatedEncodingsTest {
         Mutations mutations = new Mutations("calls", SEED);
         mutate(
                 mutations,
-                new VersionCall.Answer(new Version(3, 2), "is busy").encode(),
+                new VersionCall.Answer(new CompatibilityVersion(3, 2), "is busy").encode(),
                 ROUNDS,
                 VersionCall.Answer::decode);
         ByteWriter ticket = new ByteWriter();
-        new Ticket(0x77, 3, 1, peers(), "store").write(ticket);
-        mutate(mutations, ticket.toByteArray(), ROUNDS, bytes -> Ticket.read(new ByteReader(bytes)));
+        new JoinTicket(0x77, 3, 1, peers(), "store").write(ticket);
+        mutate(mutations, ticket.toByteArray(), ROUNDS, bytes -> JoinTicket.read(new ByteReader(bytes)));
         mutate(mutations, TaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 2, "node 2 leads")), ROUNDS, bytes -> {
             Failure failure = TaskCodec.readFailure(new ByteReader(bytes));
             return failure == null ? "a result" : failure;
@@ -138,7 +139,7 @@ class MutatedEncodingsTest {
     @Test
     @Tag("slow")
     void theClusterFile(@TempDir Path directory) throws Exception {
-        SortedMap<Long, Long> confirmed = Ids.byId();
+        SortedMap<Long, Long> confirmed = MemberIds.byId();
         confirmed.put(2L, 22L);
         ClusterFile sound = new ClusterFile(
                 Dialect.NATIVE,
@@ -152,7 +153,7 @@ class MutatedEncodingsTest {
                 peers(),
                 confirmed,
                 new ClusterFile.Past(new TreeSet<>(List.of(4L)), 5),
-                new Version(3, 2),
+                new CompatibilityVersion(3, 2),
                 "application:a.b=c",
                 new ClusterFile.Founding(3, 9));
         FileDisk disk = new FileDisk();

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.contracts.Mutations;
-import dev.coracle.internal.backup.Backup;
+import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.directory.ClusterIds;
-import dev.coracle.internal.state.MemberContext;
+import dev.coracle.internal.state.ConfChangeContextCodec;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.node.FileDisk;
 import dev.coracle.raft.ConfChangeSingle;
@@ -132,7 +132,7 @@ class StoppedMemberTest {
                             new ConfChangeSingle(ConfChangeType.ADD_NODE, 7),
                             new ConfChangeSingle(ConfChangeType.ADD_NODE, 8),
                             new ConfChangeSingle(ConfChangeType.REMOVE_NODE, 1)),
-                    MemberContext.encode(
+                    ConfChangeContextCodec.encode(
                             new MemberTable.Details("127.0.0.1:7", 7),
                             new MemberTable.Details("127.0.0.1:8", 8),
                             MemberTable.Details.NOTHING));
@@ -233,7 +233,7 @@ class StoppedMemberTest {
     }
 
     private static void read(byte[] backup) throws Exception {
-        Backup.Reader reader = new Backup.Reader(new ByteArrayInputStream(backup));
+        GroupBackupFormat.Reader reader = new GroupBackupFormat.Reader(new ByteArrayInputStream(backup));
         reader.data().transferTo(OutputStream.nullOutputStream());
         reader.readEntries(entry -> {});
     }

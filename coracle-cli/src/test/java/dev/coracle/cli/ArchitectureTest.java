@@ -267,7 +267,7 @@ class ArchitectureTest {
     void aGroupReachesWhatAProcessHasOnceOnlyThroughItsContext() {
         assertThat(pathsToTheHost("Raft")).isEmpty();
         assertThat(pathsToTheHost("RaftBuilder")).contains("RaftBuilder > ProcessEngine");
-        assertThat(pathsToTheHost("internal.version.VersionRaise"))
+        assertThat(pathsToTheHost("internal.version.RequiredVersionRaiser"))
                 .contains("VersionRaise > VersionFloor > DataDirectory");
     }
 

@@ -134,9 +134,9 @@ record Rules(String root) {
                 root + ".internal.world.RealClock",
                 root + ".internal.world.RealThreads",
                 root + ".internal.world.RealWorker",
-                root + ".internal.future.Promise",
+                root + ".internal.future.RequestPromise",
                 root + ".internal.world.CallbackPool",
-                root + ".internal.application.InitialStates",
+                root + ".internal.application.InitialStateRegistry",
                 root + ".testkit.internal.base.Coroutine");
         Stream<Forbidden> threads = Stream.of(
                         Forbidden.members(

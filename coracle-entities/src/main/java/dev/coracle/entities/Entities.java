@@ -3,9 +3,9 @@ package dev.coracle.entities;
 import dev.coracle.HostClient;
 import dev.coracle.RaftHost;
 import dev.coracle.entities.internal.client.EntityClient;
-import dev.coracle.entities.internal.client.Router;
-import dev.coracle.entities.internal.schema.Schema;
-import dev.coracle.entities.internal.shard.ShardTypes;
+import dev.coracle.entities.internal.client.EntityShardRouter;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.shard.ShardGroupTypes;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -37,7 +37,9 @@ public interface Entities<S> {
      */
     static <S> Entities<S> of(RaftHost host, EntityType<S> type) {
         return new EntityClient<>(
-                Schema.of(type), Router.to(host.shards(type.name(), ShardTypes.ofClient(type.name()))), null);
+                EntitySchema.of(type),
+                EntityShardRouter.to(host.shards(type.name(), ShardGroupTypes.ofClient(type.name()))),
+                null);
     }
 
     /**
@@ -46,7 +48,9 @@ public interface Entities<S> {
      */
     static <S> Entities<S> of(HostClient client, EntityType<S> type) {
         return new EntityClient<>(
-                Schema.of(type), Router.to(client.shards(type.name(), ShardTypes.ofClient(type.name()))), null);
+                EntitySchema.of(type),
+                EntityShardRouter.to(client.shards(type.name(), ShardGroupTypes.ofClient(type.name()))),
+                null);
     }
 
     /**
@@ -57,7 +61,9 @@ public interface Entities<S> {
      */
     static <S> Entities<S> ofCopy(HostClient client, EntityType<S> type, String group) {
         return new EntityClient<>(
-                Schema.of(type), Router.toOne(client.client(group, ShardTypes.ofClient(type.name()))::call), null);
+                EntitySchema.of(type),
+                EntityShardRouter.toOne(client.client(group, ShardGroupTypes.ofClient(type.name()))::call),
+                null);
     }
 
     /**

@@ -2,9 +2,9 @@ package dev.coracle.entities;
 
 import dev.coracle.HostClient;
 import dev.coracle.RaftHost;
-import dev.coracle.entities.internal.client.AdminClient;
-import dev.coracle.entities.internal.client.Router;
-import dev.coracle.entities.internal.shard.ShardTypes;
+import dev.coracle.entities.internal.client.EntityAdminClient;
+import dev.coracle.entities.internal.client.EntityShardRouter;
+import dev.coracle.entities.internal.shard.ShardGroupTypes;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -22,7 +22,7 @@ public interface EntityAdmin {
 
     /** Returns the administrative client for an entity type that was added to the given host. */
     static EntityAdmin of(RaftHost host, String type) {
-        return new AdminClient(Router.to(host.shards(type, ShardTypes.ofClient(type))));
+        return new EntityAdminClient(EntityShardRouter.to(host.shards(type, ShardGroupTypes.ofClient(type))));
     }
 
     /**
@@ -30,7 +30,7 @@ public interface EntityAdmin {
      * it looks up the type's shards, and throws the same exceptions as {@link HostClient#shards}.
      */
     static EntityAdmin of(HostClient client, String type) {
-        return new AdminClient(Router.to(client.shards(type, ShardTypes.ofClient(type))));
+        return new EntityAdminClient(EntityShardRouter.to(client.shards(type, ShardGroupTypes.ofClient(type))));
     }
 
     /**
@@ -38,7 +38,8 @@ public interface EntityAdmin {
      * {@code group}.
      */
     static EntityAdmin ofCopy(HostClient client, String type, String group) {
-        return new AdminClient(Router.toOne(client.client(group, ShardTypes.ofClient(type))::call));
+        return new EntityAdminClient(
+                EntityShardRouter.toOne(client.client(group, ShardGroupTypes.ofClient(type))::call));
     }
 
     /**

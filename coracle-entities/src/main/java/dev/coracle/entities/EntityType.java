@@ -2,8 +2,8 @@ package dev.coracle.entities;
 
 import dev.coracle.GroupType;
 import dev.coracle.RaftHostBuilder;
-import dev.coracle.entities.internal.schema.Schema;
-import dev.coracle.entities.internal.shard.ShardTypes;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.shard.ShardGroupTypes;
 import java.time.Duration;
 
 /**
@@ -35,7 +35,7 @@ public interface EntityType<S> {
      *     serialized
      */
     static <S> EntityType<S> of(String name, Class<S> state, Class<?> requests) {
-        return Schema.of(name, state, requests);
+        return EntitySchema.of(name, state, requests);
     }
 
     /** Returns the name of this entity type. */
@@ -75,6 +75,6 @@ public interface EntityType<S> {
      * settings, such as {@link GroupType#acceptCodecShape}, and then register the shards yourself under {@link #name}.
      */
     default GroupType<?, ?, ?> groupType() {
-        return ShardTypes.onDisk(this);
+        return ShardGroupTypes.onDisk(this);
     }
 }

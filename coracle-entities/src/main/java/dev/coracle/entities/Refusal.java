@@ -1,7 +1,7 @@
 package dev.coracle.entities;
 
 import dev.coracle.RaftException;
-import dev.coracle.entities.internal.format.Texts;
+import dev.coracle.entities.internal.format.EntityStrings;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -50,7 +50,7 @@ public final class Refusal extends RuntimeException {
      */
     public Refusal(String code, String message) {
         super(Objects.requireNonNull(message, "message"), null, false, false);
-        this.code = Texts.name("code", code);
+        this.code = EntityStrings.name("code", code);
     }
 
     /**

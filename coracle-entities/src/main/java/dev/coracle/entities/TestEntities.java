@@ -2,10 +2,10 @@ package dev.coracle.entities;
 
 import dev.coracle.RaftException;
 import dev.coracle.effects.Topic;
-import dev.coracle.entities.internal.client.AdminClient;
+import dev.coracle.entities.internal.client.EntityAdminClient;
 import dev.coracle.entities.internal.client.EntityClient;
 import dev.coracle.entities.internal.local.LocalShards;
-import dev.coracle.entities.internal.schema.Schema;
+import dev.coracle.entities.internal.schema.EntitySchema;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -79,12 +79,12 @@ public final class TestEntities {
      * already complete when they are returned.
      */
     public <S> Entities<S> entities(EntityType<S> type) {
-        return new EntityClient<>(Schema.of(type), shards.router(type.name()), null);
+        return new EntityClient<>(EntitySchema.of(type), shards.router(type.name()), null);
     }
 
     /** Returns the administrative client for an entity type, with which a test can inspect timers and parked work. */
     public EntityAdmin admin(EntityType<?> type) {
-        return new AdminClient(shards.router(type.name()));
+        return new EntityAdminClient(shards.router(type.name()));
     }
 
     /** Returns all events that have been emitted to the given topic so far. */

@@ -19,10 +19,10 @@ import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.WorkId;
-import dev.coracle.entities.internal.leader.Neighbours;
+import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
 import dev.coracle.entities.internal.local.LocalTurn;
-import dev.coracle.entities.internal.schema.Schema;
-import dev.coracle.entities.internal.shard.MapShard;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.shard.InMemoryShard;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,8 +44,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HarmfulJobsTest {
     private static final Instant START = Instant.ofEpochSecond(1_000_000);
 
-    private List<MapShard> shards = newShards();
-    private MapShard first = shards.get(0);
+    private List<InMemoryShard> shards = newShards();
+    private InMemoryShard first = shards.get(0);
     private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
     private final Queue<LocalTurn.LocalCall> calls = new ArrayDeque<>();
 
@@ -62,27 +62,27 @@ class HarmfulJobsTest {
     private int second;
     private final List<Batch> applied = new ArrayList<>();
 
-    private static List<MapShard> newShards() {
-        Neighbours neighbours = new Neighbours();
+    private static List<InMemoryShard> newShards() {
+        PoisonJobCoordinator neighbours = new PoisonJobCoordinator();
         return IntStream.range(0, 8)
-                .mapToObj(i -> new MapShard(TYPE, "accounts/" + i, neighbours))
+                .mapToObj(i -> new InMemoryShard(TYPE, "accounts/" + i, neighbours))
                 .toList();
     }
 
     /** Keeps only the rows. */
     private void restart() {
-        List<MapShard> before = shards;
+        List<InMemoryShard> before = shards;
         shards = newShards();
         first = shards.get(0);
         for (int i = 0; i < shards.size(); i++) {
             byte[] snapshot = Codec.list(Codec.records(Batch.Write.class))
                     .encode(before.get(i).rows());
-            MapShard shard = shards.get(i);
+            InMemoryShard shard = shards.get(i);
             assertThatNoException().isThrownBy(() -> shard.restore(new ByteArrayInputStream(snapshot)));
         }
     }
 
-    private boolean step(MapShard shard) {
+    private boolean step(InMemoryShard shard) {
         Batch batch = (Batch) shard.decide(new LocalTurn(calls, START.plusSeconds(second), 0) {
                     @Override
                     public long term() {
@@ -131,7 +131,7 @@ class HarmfulJobsTest {
         }
     }
 
-    private Answer send(MapShard shard, Input request) {
+    private Answer send(InMemoryShard shard, Input request) {
         var call = new LocalTurn.LocalCall(request, DecidingStateMachine.Mode.ADMINISTRATION);
         calls.add(call);
         step(shard);
@@ -142,8 +142,8 @@ class HarmfulJobsTest {
         shards.forEach(shard -> send(shard, request).orThrow());
     }
 
-    private void receive(MapShard shard, String key, Command<Account, ?> job) {
-        byte[] command = Schema.of(TYPE).requests().encode(job);
+    private void receive(InMemoryShard shard, String key, Command<Account, ?> job) {
+        byte[] command = EntitySchema.of(TYPE).requests().encode(job);
         shard.apply(new Letter(key, command, "bob", "accounts", "", command, null), log);
     }
 
@@ -163,12 +163,12 @@ class HarmfulJobsTest {
         ends.add(second);
     }
 
-    private void schedule(MapShard shard, String key, int due, Command<Account, ?> job) {
+    private void schedule(InMemoryShard shard, String key, int due, Command<Account, ?> job) {
         Run call = rule(account -> {
             account.set(new Account(0));
             account.schedule("t", START.plusSeconds(due), job);
         });
-        send(shard, new Input.Call(key, Schema.of(TYPE).requests().encode(call), 0, null));
+        send(shard, new Input.Call(key, EntitySchema.of(TYPE).requests().encode(call), 0, null));
     }
 
     @ParameterizedTest
@@ -216,7 +216,7 @@ class HarmfulJobsTest {
 
     @Test
     void aSlowFailoverOfOneShardDelaysNoOtherShard() {
-        MapShard other = shards.get(1);
+        InMemoryShard other = shards.get(1);
         schedule(first, "ann", 1, new Book(1));
         schedule(other, "bob", 30, new Book(2));
         second = 1;
@@ -241,7 +241,7 @@ class HarmfulJobsTest {
 
     @Test
     void aHarmlessJobThatWasBlamedForTheSameCrashIsRetriedSeparately() {
-        MapShard other = shards.get(1);
+        InMemoryShard other = shards.get(1);
         schedule(first, "ann", 1, fatal);
         schedule(other, "bob", 1, new Book(2));
         ends.add(0);
@@ -393,7 +393,8 @@ class HarmfulJobsTest {
         var crowded = new Progress(0, 0, 0, 99_000, end, end, end, end, null, Progress.NONE.counts(), List.of());
         first.apply(new Batch(0, crowded, List.of(), List.of(), List.of()), log);
         first.apply(
-                new Letter("a", Schema.of(TYPE).requests().encode(twice), "b", "accounts", "", null, null, 10), log);
+                new Letter("a", EntitySchema.of(TYPE).requests().encode(twice), "b", "accounts", "", null, null, 10),
+                log);
         schedule(first, "bob", 3, new Pay("bob", 0));
         runUntil(10);
         assertThat(first.storedWork().waitingMessages()).isBetween(1000L, 10_000L);

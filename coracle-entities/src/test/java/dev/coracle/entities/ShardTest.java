@@ -20,17 +20,17 @@ import dev.coracle.entities.Account.Open;
 import dev.coracle.entities.Account.Pay;
 import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Head;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.Stored;
+import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.local.LocalTurn;
 import dev.coracle.entities.internal.rows.RowStore;
-import dev.coracle.entities.internal.schema.Schema;
-import dev.coracle.entities.internal.schema.Values;
-import dev.coracle.entities.internal.shard.MapShard;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.EntityValueCodec;
+import dev.coracle.entities.internal.shard.InMemoryShard;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -53,11 +53,11 @@ class ShardTest {
     private final Queue<LocalTurn.LocalCall> calls = new ArrayDeque<>();
     private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
     private final List<Batch> batches = new ArrayList<>();
-    private MapShard shard = new MapShard(TYPE, "accounts/0");
+    private InMemoryShard shard = new InMemoryShard(TYPE, "accounts/0");
     private Instant now = Instant.ofEpochSecond(1_000_000);
 
     private static byte[] bytes(Object request) {
-        return Schema.of(TYPE).requests().encode(request);
+        return EntitySchema.of(TYPE).requests().encode(request);
     }
 
     private LocalTurn.LocalCall queue(Input request) {
@@ -113,7 +113,7 @@ class ShardTest {
         call(new Open(3));
         Batch refusal = decide();
         assertThat(refusal.writes()).isEmpty();
-        assertThatThrownBy(() -> new MapShard(TYPE, "accounts/0").apply(refusal, log))
+        assertThatThrownBy(() -> new InMemoryShard(TYPE, "accounts/0").apply(refusal, log))
                 .hasMessageContaining("lacks the batch");
     }
 
@@ -173,7 +173,7 @@ class ShardTest {
 
     @Test
     void aFailureOfTheStorageDiscardsTheBatchEvenIfTheRuleCatchesIt() {
-        shard = new MapShard(TYPE, "accounts/0", rows -> new RowStore() {
+        shard = new InMemoryShard(TYPE, "accounts/0", rows -> new RowStore() {
             @Override
             public byte[] get(byte[] key) {
                 throw new UncheckedIOException(new IOException("disk"));
@@ -201,8 +201,9 @@ class ShardTest {
         shard.apply(
                 new Batch(
                         0,
-                        Head.NONE.progress(),
-                        List.of(new Batch.Write(RowKeys.state("ann"), Stored.STATE.encode(new Stored.State(1, later)))),
+                        ShardMetadata.NONE.progress(),
+                        List.of(new Batch.Write(
+                                RowKeys.state("ann"), RowValues.STATE.encode(new RowValues.State(1, later)))),
                         List.of(),
                         List.of()),
                 log);
@@ -216,7 +217,7 @@ class ShardTest {
         assertThat(failure).hasMessageContaining("cannot decode the state for \"ann\"");
         Answer found = shard.query(new Input.Find("ann", 0));
         assertThat(found.value()).isEqualTo(later);
-        assertThat(Schema.of(TYPE).states().read(later, found)).isEqualTo(new Account(5));
+        assertThat(EntitySchema.of(TYPE).states().read(later, found)).isEqualTo(new Account(5));
         var newer = Codec.ofType(Later[].class);
         assertThat(Codec.ofType(Account[].class)
                         .decodeResult(newer.encode(new Later[] {new Later(1, "a"), new Later(2, "b")}), newer.shape()))
@@ -321,7 +322,7 @@ class ShardTest {
         mutations.read(Answer.CODEC.encode(serve(new Input.Inspect("ann", 7))), 500, 4 << 20, bytes -> {
             try {
                 Answer answer = Answer.CODEC.decode(bytes);
-                return Values.REPORTS.read(answer.orThrow(), answer) != null;
+                return EntityValueCodec.REPORTS.read(answer.orThrow(), answer) != null;
             } catch (IllegalArgumentException | RaftException refused) {
                 return false;
             }

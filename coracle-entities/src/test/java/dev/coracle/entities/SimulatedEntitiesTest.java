@@ -17,9 +17,9 @@ import dev.coracle.entities.Account.Run;
 import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.shard.MapShard;
-import dev.coracle.entities.internal.shard.ShardMachine;
-import dev.coracle.entities.internal.shard.ShardTypes;
+import dev.coracle.entities.internal.shard.InMemoryShard;
+import dev.coracle.entities.internal.shard.ShardGroupTypes;
+import dev.coracle.entities.internal.shard.ShardStateMachine;
 import dev.coracle.testkit.HostFaults;
 import dev.coracle.testkit.SimulatedHosts;
 import java.time.Duration;
@@ -42,7 +42,8 @@ class SimulatedEntitiesTest {
     private static final String SHARD = "accounts/0";
     private static final EntityType<Account> NONE = EntityType.of("none", Account.class, Account.Op.class);
     private SimulatedHosts hosts;
-    private GroupType<Input, Answer, ShardMachine> type = ShardTypes.of(TYPE, group -> new MapShard(TYPE, group));
+    private GroupType<Input, Answer, ShardStateMachine> type =
+            ShardGroupTypes.of(TYPE, group -> new InMemoryShard(TYPE, group));
     private final List<Integer> hung = new ArrayList<>();
 
     private void start(long seed, int shards) {
@@ -50,7 +51,7 @@ class SimulatedEntitiesTest {
         hosts = new SimulatedHosts(
                         seed,
                         3,
-                        builder -> builder.type(ShardTypes.of(NONE, group -> new MapShard(NONE, group)))
+                        builder -> builder.type(ShardGroupTypes.of(NONE, group -> new InMemoryShard(NONE, group)))
                                 .publisher(BOOKED, Publisher.blocking(events -> {})))
                 .shards("accounts", type, shards, Input.CODEC, Answer.CODEC);
         IntStream.range(0, 3).forEach(hosts::start);

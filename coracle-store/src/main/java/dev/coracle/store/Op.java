@@ -1,8 +1,8 @@
 package dev.coracle.store;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.store.internal.model.Names;
-import dev.coracle.store.internal.model.Validation;
+import dev.coracle.store.internal.model.KeyNames;
+import dev.coracle.store.internal.model.StoreRequestValidator;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -24,7 +24,7 @@ public sealed interface Op {
 
     /** Returns an operation that sets a key to a value, without a lease. Both strings are encoded as UTF-8. */
     static Put put(String key, String value) {
-        return put(Names.utf8("key", key), Names.utf8("value", value));
+        return put(KeyNames.utf8("key", key), KeyNames.utf8("value", value));
     }
 
     /** Returns an operation that deletes all keys in a span. */
@@ -177,7 +177,14 @@ public sealed interface Op {
          * @throws IllegalArgumentException if the TTL is not positive, or is longer than 9,000,000,000 seconds
          */
         public Put withTtl(Duration ttl) {
-            return new Put(key, value, lease, Validation.ttlMillis("ttl", ttl), keepValue, keepLease, returnsPrevious);
+            return new Put(
+                    key,
+                    value,
+                    lease,
+                    StoreRequestValidator.ttlMillis("ttl", ttl),
+                    keepValue,
+                    keepLease,
+                    returnsPrevious);
         }
 
         /** Returns a copy of this put whose result includes the replaced entry. */

@@ -11,16 +11,16 @@ import dev.coracle.RequestObserver;
 import dev.coracle.StartException;
 import dev.coracle.World;
 import dev.coracle.node.StorageException;
-import dev.coracle.store.internal.client.Cluster;
-import dev.coracle.store.internal.client.RemoteCluster;
+import dev.coracle.store.internal.client.RemoteStoreConnection;
+import dev.coracle.store.internal.client.StoreConnection;
 import dev.coracle.store.internal.client.TracedCall;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.facade.ProcessNames;
-import dev.coracle.store.internal.member.HostedCluster;
-import dev.coracle.store.internal.member.StoreMachine;
+import dev.coracle.store.internal.member.HostedStoreConnection;
 import dev.coracle.store.internal.member.StoreMember;
 import dev.coracle.store.internal.member.StoreService;
-import dev.coracle.store.internal.model.Names;
+import dev.coracle.store.internal.member.StoreStateMachine;
+import dev.coracle.store.internal.model.KeyNames;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.wire.Wire;
@@ -95,7 +95,7 @@ public interface Store extends AutoCloseable {
          * {@link #world}.
          */
         public Builder processName(String value) {
-            Names.utf8("processName", value);
+            KeyNames.utf8("processName", value);
             if (value.isEmpty() || value.length() > 200) {
                 throw new IllegalArgumentException(
                         "processName: " + value.length() + " characters, must be from 1 to 200");
@@ -130,8 +130,8 @@ public interface Store extends AutoCloseable {
          */
         public Store start(Consumer<RaftBuilder<?, ?, ?>> member) throws StartException, StorageException {
             World actual = world == null ? World.real() : world;
-            StoreMachine machine = new StoreMachine(actual.clock());
-            RaftBuilder<Request, Reply, StoreMachine> builder =
+            StoreStateMachine machine = new StoreStateMachine(actual.clock());
+            RaftBuilder<Request, Reply, StoreStateMachine> builder =
                     Raft.builder(machine, Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
             member.accept(builder);
             machine.configure(builder);
@@ -157,7 +157,7 @@ public interface Store extends AutoCloseable {
          */
         public Store on(RaftHost host) {
             return open(
-                    new HostedCluster(host),
+                    new HostedStoreConnection(host),
                     host.requestObserver().orElse(null),
                     world == null ? World.real() : world,
                     () -> CompletableFuture.completedFuture(true));
@@ -184,11 +184,11 @@ public interface Store extends AutoCloseable {
             }
             builder.kind(ClusterKind.STORE).maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
             RaftClient<Request, Reply> opened = builder.open(StoreMember.reserved(actual));
-            return open(new RemoteCluster(opened), observer, actual, opened::checkAdministrator);
+            return open(new RemoteStoreConnection(opened), observer, actual, opened::checkAdministrator);
         }
 
         private Store open(
-                Cluster cluster,
+                StoreConnection cluster,
                 @Nullable RequestObserver observer,
                 World actual,
                 Supplier<CompletableFuture<?>> roleCheck) {
@@ -263,7 +263,7 @@ public interface Store extends AutoCloseable {
     }
 
     private String requirePlain(String name) {
-        if (!Names.escape(name).equals(name)) {
+        if (!KeyNames.escape(name).equals(name)) {
             throw new UnsupportedOperationException("name: " + name + " has a %, / or :, which "
                     + getClass().getName() + " would escape; it must implement lockAt and electionAt");
         }

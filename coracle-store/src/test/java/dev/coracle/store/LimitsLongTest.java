@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.coracle.Codec;
 import dev.coracle.RaftException;
-import dev.coracle.store.internal.client.Polls;
+import dev.coracle.store.internal.client.LongPollSender;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
@@ -216,7 +216,7 @@ class LimitsLongTest {
         int count = 20_000;
         runAll(count, i -> Op.put(i + "/holder", ""));
         long[] created = runAll(count, i -> Op.put(i + "/waiter", ""));
-        Polls polls = ((DefaultStore) store).requests().polls();
+        LongPollSender polls = ((DefaultStore) store).requests().polls();
         List<CompletableFuture<Reply>> turns = IntStream.range(0, count)
                 .mapToObj(i -> awaitTurn(
                         polls,
@@ -231,7 +231,7 @@ class LimitsLongTest {
         assertThat(turns.stream().map(CompletableFuture::join).distinct()).containsExactly(Reply.Turn.FIRST);
     }
 
-    private static CompletableFuture<Reply> awaitTurn(Polls polls, Request.AwaitTurn question) {
+    private static CompletableFuture<Reply> awaitTurn(LongPollSender polls, Request.AwaitTurn question) {
         return polls.poll(question)
                 .thenCompose(turn -> turn == Reply.Turn.WAITING
                         ? awaitTurn(polls, question)

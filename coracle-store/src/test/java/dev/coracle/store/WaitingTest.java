@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.RaftException;
 import dev.coracle.World;
-import dev.coracle.store.internal.client.PollKind;
+import dev.coracle.store.internal.client.LongPollKind;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.member.StoreMember;
 import dev.coracle.store.internal.model.Keyspace;
@@ -117,7 +117,7 @@ class WaitingTest {
     @Test
     @Tag("slow")
     void watchesBeyondTheLimitHearOfEventsAndStarveNoWaiter() throws Exception {
-        int count = PollKind.WATCHES.places() + 1500;
+        int count = LongPollKind.WATCHES.places() + 1500;
         long from = client.status().revision() + 1;
         CountDownLatch heard = new CountDownLatch(count);
         List<Watch> watches = Stream.generate(

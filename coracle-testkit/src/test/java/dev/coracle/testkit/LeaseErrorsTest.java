@@ -8,7 +8,7 @@ import dev.coracle.node.Clock;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Lease;
 import dev.coracle.store.Store;
-import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.client.StoreConnection;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.testkit.internal.base.Timing;
@@ -177,7 +177,7 @@ class LeaseErrorsTest {
 
     private DefaultStore open(Duration ttl) {
         return new DefaultStore(
-                failing(Cluster.class, ((DefaultStore) member).cluster()),
+                failing(StoreConnection.class, ((DefaultStore) member).cluster()),
                 new World(
                         failing(Clock.class, world.clock()),
                         world.disk(),
@@ -199,7 +199,7 @@ class LeaseErrorsTest {
         if (FAILING.contains(method.getName())) {
             use();
         }
-        if (target instanceof Cluster && method.getName().equals("close")) {
+        if (target instanceof StoreConnection && method.getName().equals("close")) {
             return null;
         }
         if (arguments.length > 0 && arguments[0] instanceof Request.Renew) {

@@ -10,8 +10,8 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.Store;
 import dev.coracle.store.Watch;
-import dev.coracle.store.internal.client.Cluster;
-import dev.coracle.store.internal.client.Failures;
+import dev.coracle.store.internal.client.StoreConnection;
+import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
 import dev.coracle.testkit.internal.world.Host;
@@ -106,13 +106,13 @@ class StalledMemberTest {
         Processes processes = new Processes(1);
         StoreCluster stores = new StoreCluster(processes, TTL, builder -> builder);
         try (SimulatedCluster<?, ?> cluster = startThree(stores)) {
-            Cluster real = ((DefaultStore) stores.member(0)).cluster();
-            Cluster deaf = (Cluster) Proxy.newProxyInstance(
-                    Cluster.class.getClassLoader(),
-                    new Class<?>[] {Cluster.class},
+            StoreConnection real = ((DefaultStore) stores.member(0)).cluster();
+            StoreConnection deaf = (StoreConnection) Proxy.newProxyInstance(
+                    StoreConnection.class.getClassLoader(),
+                    new Class<?>[] {StoreConnection.class},
                     (proxy, method, arguments) -> Set.of("ask", "poll").contains(method.getName())
                             ? CompletableFuture.failedFuture(
-                                    Failures.retryable(RaftException.Kind.TIMED_OUT, "no answer"))
+                                    StoreFailures.retryable(RaftException.Kind.TIMED_OUT, "no answer"))
                             : method.invoke(real, arguments));
             Supplier<Store> uninformed =
                     () -> new DefaultStore(deaf, processes.process(0).world(), TTL, TTL);

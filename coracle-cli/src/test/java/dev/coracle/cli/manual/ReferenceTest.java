@@ -290,27 +290,27 @@ class ReferenceTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             one request                     | store.internal.wire.Wire                     | MAX_REQUEST_BYTES
-            one key                         | store.internal.model.Validation              | MAX_KEY_BYTES
-            the name of a lock              | store.internal.model.Names                   | MAX_NAME_CHARS
-            operations in a list            | store.internal.model.Validation              | MAX_OPERATIONS
-            a result that is not            | store.internal.model.Reader                  | MAX_RESULT_BYTES
-            pending requests of one process | store.internal.client.Quota                  | MAX_REQUESTS
-            range reads                     | store.internal.member.Lane                   | MAX_QUEUED
+            one key                         | store.internal.model.StoreRequestValidator              | MAX_KEY_BYTES
+            the name of a lock              | store.internal.model.KeyNames                   | MAX_NAME_CHARS
+            operations in a list            | store.internal.model.StoreRequestValidator              | MAX_OPERATIONS
+            a result that is not            | store.internal.model.ReadEvaluator                  | MAX_RESULT_BYTES
+            pending requests of one process | store.internal.client.PendingRequestQuota                  | MAX_REQUESTS
+            range reads                     | store.internal.member.QueryWorker                   | MAX_QUEUED
             listeners of one process        | store.internal.client.ListenerExecutor       | MAX_THREADS
             nesting depth of records        | internal.records.ValueWriter                 | MAX_DEPTH
-            commands of one                 | internal.state.Sessions                      | WINDOW
-            sessions                        | internal.state.Sessions                      | MAX_SESSIONS
-            results that all sessions keep  | internal.state.Sessions                      | MAX_BYTES
-            one result that a session keeps | internal.state.Sessions                      | MAX_RESULT_BYTES
+            commands of one                 | internal.state.ClientSessionTable                      | WINDOW
+            sessions                        | internal.state.ClientSessionTable                      | MAX_SESSIONS
+            results that all sessions keep  | internal.state.ClientSessionTable                      | MAX_BYTES
+            one result that a session keeps | internal.state.ClientSessionTable                      | MAX_RESULT_BYTES
             open requests of clients        | transport.grpc.internal.local.GrpcSettings   | DEFAULT_MAX_CALLS
             spare threads                   | internal.world.CallbackPool                  | MAX_SPARE_THREADS
-            an entity key                   | entities.internal.format.Texts               | MAX_KEY_BYTES
+            an entity key                   | entities.internal.format.EntityStrings               | MAX_KEY_BYTES
             what one command writes         | entities.internal.format.Batch               | MAX_COMMAND_BYTES
             a call or a query               | entities.internal.format.Batch               | MAX_BYTES
-            a result, or a range            | entities.internal.rule.RuleRunner            | MAX_READ_BYTES
+            a result, or a range            | entities.internal.rule.EntityHandlerRunner            | MAX_READ_BYTES
             a message with its compensating | entities.internal.format.Letter              | MAX_BYTES
             entries of a page               | entities.Page                                | MAX_LIMIT
-            the message of a refusal        | entities.internal.format.Texts               | MAX_REASON_CHARS
+            the message of a refusal        | entities.internal.format.EntityStrings               | MAX_REASON_CHARS
             backups that one member sends   | internal.backup.BackupSender                 | MAX_SESSIONS
             """)
     void aLimitIsThatOfTheCode(String what, String type, String name) throws Exception {

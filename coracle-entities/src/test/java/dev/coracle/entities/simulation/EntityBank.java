@@ -13,9 +13,9 @@ import dev.coracle.effects.Publisher;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityType;
-import dev.coracle.entities.internal.leader.Neighbours;
-import dev.coracle.entities.internal.shard.ShardMachine;
-import dev.coracle.entities.internal.shard.ShardTypes;
+import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
+import dev.coracle.entities.internal.shard.ShardGroupTypes;
+import dev.coracle.entities.internal.shard.ShardStateMachine;
 import dev.coracle.testkit.internal.operations.Business;
 import dev.coracle.testkit.internal.operations.Release;
 import dev.coracle.testkit.internal.operations.Reports;
@@ -39,7 +39,7 @@ import java.util.function.Function;
 public final class EntityBank implements Business {
     /** Creates replicas, on the heap or on disk. */
     public interface Machines {
-        ShardMachine create(EntityType<?> type, String group, Neighbours neighbours);
+        ShardStateMachine create(EntityType<?> type, String group, PoisonJobCoordinator neighbours);
     }
 
     private record Handles(Entities<Account> accounts, EntityAdmin admin) {}
@@ -105,8 +105,8 @@ public final class EntityBank implements Business {
         Function<Life, Rules> rules = life -> new Rules(
                 release, fee, isTight ? 5 : 2, (int) site.tick().toMillis(), chance, audit, life, new AtomicLong());
         for (EntityType<Account> type : List.of(Account.TYPE.keepKeys(keyTime), Account.CARDS.keepKeys(keyTime))) {
-            Neighbours neighbours = new Neighbours();
-            var groups = ShardTypes.of(
+            PoisonJobCoordinator neighbours = new PoisonJobCoordinator();
+            var groups = ShardGroupTypes.of(
                             type, group -> new Witness(shards.create(type, group, neighbours), audit, rules).machine())
                     .snapshotEntries(snapshotEntries)
                     .catchUpEntries(10);
@@ -117,7 +117,8 @@ public final class EntityBank implements Business {
                 host.type(groups);
             }
         }
-        host.type(ShardTypes.of(Account.NOWHERE, group -> shards.create(Account.NOWHERE, group, new Neighbours())))
+        host.type(ShardGroupTypes.of(
+                        Account.NOWHERE, group -> shards.create(Account.NOWHERE, group, new PoisonJobCoordinator())))
                 .publisher(Account.BOOKED, Publisher.blocking(this::publish));
     }
 

@@ -30,35 +30,35 @@ class EntityBugsTest {
             bug(
                     "a descending range misses the changes of its command",
                     Promise.LINEARIZABLE,
-                    "rows/Overlay",
+                    "rows/RowOverlay",
                     "descending ? -1 : 1",
                     "1"),
-            bug("a request key is ignored", Promise.ONCE, "leader/CallRunner", "kept != null", "false"),
+            bug("a request key is ignored", Promise.ONCE, "leader/EntityCallRunner", "kept != null", "false"),
             bug(
                     "a call that throws keeps its changes",
                     Promise.ATOMIC,
-                    "leader/CallRunner",
+                    "leader/EntityCallRunner",
                     "if (answer.problem() == null) {",
                     "if (true) {"),
             bug(
                     "an error of a rule stops its leader",
                     Promise.ATOMIC,
-                    "rule/RuleRunner",
+                    "rule/EntityHandlerRunner",
                     "catch (Throwable e)",
                     "catch (RuntimeException e)"),
             bug(
                     "a rule may make a request",
                     Promise.FREE_RULES,
-                    "client/Router",
-                    "RuleScope.refuseRequestInside();",
+                    "client/EntityShardRouter",
+                    "HandlerExecutionScope.refuseRequestInside();",
                     ""),
             bug(
                     "a leader writes a row outside the log",
                     Promise.EQUAL_ROWS,
-                    "leader/Batcher",
+                    "leader/ShardBatchBuilder",
                     "return Optional.of(batch.toBatch());",
                     "((dev.coracle.entities.internal.rows.RowStore) applied).write(List.of(new Batch.Write(new byte[] {'k'}, new byte[1]))); return Optional.of(batch.toBatch());"),
-            bug("a cancelled timer runs", Promise.TIMERS, "rule/CommandDraft", "batch.timers.remove(row)", "{}"),
+            bug("a cancelled timer runs", Promise.TIMERS, "rule/CommandChangeBuffer", "batch.timers.remove(row)", "{}"),
             bug(
                     "a message overtakes a parked one",
                     Promise.MESSAGES,
@@ -80,37 +80,37 @@ class EntityBugsTest {
             bug(
                     "the tables of a deleted entity stay",
                     Promise.NO_LEFTOVERS,
-                    "work/Chores",
+                    "work/ExpiredRowSweeper",
                     "rows.delete(item.row());",
                     ""),
             bug(
                     "another command gets the answer of a request key",
                     Promise.ONCE,
-                    "leader/CallRunner",
+                    "leader/EntityCallRunner",
                     "kept.fingerprint() == fingerprint",
                     "true"),
             bug(
                     "a refund goes to the type that has refused",
                     Promise.MESSAGES,
-                    "rule/RuleRunner",
+                    "rule/EntityHandlerRunner",
                     "letter.fromShards().isEmpty() ? ownShards : letter.fromShards(), letter.fromType()",
                     "ownShards, schema.name()"),
             bug(
                     "the messages in a ring of full shards wait for room in their inboxes",
                     Promise.PROGRESS,
-                    "leader/Room",
+                    "leader/EffectCapacity",
                     "isMessage ||",
                     ""),
             bug(
                     "a pause of one class is ignored",
                     Promise.PAUSES,
-                    "leader/PausedClasses",
+                    "leader/PausedCommandClasses",
                     "names.contains(job.commandClass())",
                     "false"),
             bug(
                     "a deletion does not count the work that it drops",
                     Promise.DELETIONS,
-                    "shard/ShardMachine",
+                    "shard/ShardStateMachine",
                     "state().head().storedWork()",
                     "new DecidingStateMachine.StoredWork(0, Long.MAX_VALUE, 0, state().head().storedWork().parked(), 0)"),
             bug(
@@ -119,7 +119,7 @@ class EntityBugsTest {
                     "shard/ShardState",
                     "head = next;",
                     "head = next; kept.addAll(writes); } private final List<Object> kept = new ArrayList<>(); {"),
-            bug("a copy runs inherited work", Promise.RESTORES, "leader/Batcher", "!turn.isHeld()", "true"));
+            bug("a copy runs inherited work", Promise.RESTORES, "leader/ShardBatchBuilder", "!turn.isHeld()", "true"));
 
     /** The promises that only seeds with a certain operation can break. */
     private static final Map<Promise, Operation> NEEDED =

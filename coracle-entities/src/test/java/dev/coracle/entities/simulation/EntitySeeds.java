@@ -1,6 +1,6 @@
 package dev.coracle.entities.simulation;
 
-import dev.coracle.entities.internal.shard.MapShard;
+import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.SeedReport;
 import dev.coracle.testkit.Violation;
@@ -26,7 +26,7 @@ public final class EntitySeeds {
             try (OperationsRun run = new OperationsRun(
                     seed,
                     new SeedRun.Options(EnumSet.allOf(Fault.class), 0, Plan.ALL, diary),
-                    (site, random) -> new EntityBank(site, MapShard::new, random, seen))) {
+                    (site, random) -> new EntityBank(site, InMemoryShard::new, random, seen))) {
                 SeedReport report = run.run();
                 seen.addAll(run.callsDuringFaults());
                 return report;

@@ -1,8 +1,8 @@
 package dev.coracle.entities.simulation;
 
 import dev.coracle.entities.internal.rows.RowStore;
-import dev.coracle.entities.internal.schema.Schema;
-import dev.coracle.entities.internal.shard.ShardMachine;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.shard.ShardStateMachine;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;
@@ -20,7 +20,7 @@ final class Retained {
 
     private Retained() {}
 
-    static int largestCollectionOf(ShardMachine shard) throws IllegalAccessException {
+    static int largestCollectionOf(ShardStateMachine shard) throws IllegalAccessException {
         Retained retained = new Retained();
         retained.visit(shard.state());
         return retained.largest;
@@ -29,7 +29,7 @@ final class Retained {
     private void visit(Object object) throws IllegalAccessException {
         if (object == null
                 || object instanceof RowStore
-                || object.getClass().getPackageName().equals(Schema.class.getPackageName())
+                || object.getClass().getPackageName().equals(EntitySchema.class.getPackageName())
                 || !found.add(object)) {
             return;
         }

@@ -6,15 +6,15 @@ import dev.coracle.World;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Head;
+import dev.coracle.entities.internal.format.EntityStrings;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.Stored;
-import dev.coracle.entities.internal.format.Texts;
+import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.shard.ShardAccess;
-import dev.coracle.entities.internal.shard.ShardMachine;
+import dev.coracle.entities.internal.shard.ShardStateMachine;
 import dev.coracle.testkit.internal.base.BugException;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -41,7 +41,7 @@ final class Witness implements InvocationHandler {
     /** A replica may keep something for each kind of job, and for each other shard. */
     private static final int MAX_RETAINED_OBJECTS = 10;
 
-    private final ShardMachine shard;
+    private final ShardStateMachine shard;
     private final Audit audit;
     private final Function<Life, Rules> deployed;
     private Rules rules;
@@ -56,7 +56,7 @@ final class Witness implements InvocationHandler {
     /** The pauses that the shard had before its latest entry. */
     private List<Progress.Suspicion> pauses = List.of();
 
-    Witness(ShardMachine shard, Audit audit, Function<Life, Rules> deployed) {
+    Witness(ShardStateMachine shard, Audit audit, Function<Life, Rules> deployed) {
         this.shard = shard;
         this.audit = audit;
         this.deployed = deployed;
@@ -64,11 +64,11 @@ final class Witness implements InvocationHandler {
         past = audit.lives.empty;
     }
 
-    ShardMachine machine() {
-        Class<?>[] types = Stream.<Class<?>>of(ShardMachine.class, DiskStateMachine.class)
+    ShardStateMachine machine() {
+        Class<?>[] types = Stream.<Class<?>>of(ShardStateMachine.class, DiskStateMachine.class)
                 .filter(type -> type.isInstance(shard))
                 .toArray(Class<?>[]::new);
-        return (ShardMachine) Proxy.newProxyInstance(Witness.class.getClassLoader(), types, this);
+        return (ShardStateMachine) Proxy.newProxyInstance(Witness.class.getClassLoader(), types, this);
     }
 
     void onStart(World.Replica replica, boolean damaged) {
@@ -164,7 +164,7 @@ final class Witness implements InvocationHandler {
                     life);
             return next.map(batch -> lastBatch != null && rules.random().nextInt(50) == 0 ? lastBatch : batch);
         } catch (RuntimeException | StackOverflowError e) {
-            audit.require(false, Promise.ATOMIC, "%s stops: %s", life, Texts.describe(e));
+            audit.require(false, Promise.ATOMIC, "%s stops: %s", life, EntityStrings.describe(e));
             throw e;
         } finally {
             Rules.CURRENT.remove();
@@ -172,7 +172,7 @@ final class Witness implements InvocationHandler {
     }
 
     private long index() {
-        Head head = shard.state().head();
+        ShardMetadata head = shard.state().head();
         return Math.max(head.basis(), head.receivedIndex());
     }
 
@@ -202,7 +202,8 @@ final class Witness implements InvocationHandler {
             case RowKeys.STATE, RowKeys.KEPT -> true;
             case RowKeys.CHORES -> value[0] == RowKeys.KEPT;
             case RowKeys.OWNED -> {
-                Stored.State owner = ShardAccess.rowsOf(shard).get(RowKeys.state(RowKeys.entityOf(key)), Stored.STATE);
+                RowValues.State owner =
+                        ShardAccess.rowsOf(shard).get(RowKeys.state(RowKeys.entityOf(key)), RowValues.STATE);
                 yield owner != null && owner.incarnation() == RowKeys.numberOf(key) && !RowKeys.isTimer(key);
             }
             default ->

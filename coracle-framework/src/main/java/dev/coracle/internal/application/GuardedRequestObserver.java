@@ -21,19 +21,19 @@ public final class GuardedRequestObserver implements RequestObserver {
     @Override
     public RequestObserver.@Nullable Trace onStart(RequestObserver.Kind kind, String group) {
         try {
-            return ApplicationCode.<RequestObserver, @Nullable Guarded>call(
+            return ApplicationCodeGuard.<RequestObserver, @Nullable Guarded>call(
                     observer -> {
                         Trace trace = observer.onStart(kind, group);
                         return trace == null ? null : new Guarded(trace);
                     },
                     target);
-        } catch (ApplicationCode.FailedException e) {
+        } catch (ApplicationCodeGuard.FailedException e) {
             logOnce(e);
             return null;
         }
     }
 
-    private void logOnce(ApplicationCode.FailedException failure) {
+    private void logOnce(ApplicationCodeGuard.FailedException failure) {
         if (logged.compareAndSet(false, true)) {
             failure.log("the request observer threw; requests continue, and no further failures of it are logged");
         }
@@ -66,9 +66,9 @@ public final class GuardedRequestObserver implements RequestObserver {
         private synchronized void report(Consumer<Trace> event) {
             try {
                 if (!ended) {
-                    ApplicationCode.run(event, trace);
+                    ApplicationCodeGuard.run(event, trace);
                 }
-            } catch (ApplicationCode.FailedException e) {
+            } catch (ApplicationCodeGuard.FailedException e) {
                 logOnce(e);
             }
         }

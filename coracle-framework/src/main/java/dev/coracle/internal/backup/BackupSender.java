@@ -1,9 +1,9 @@
 package dev.coracle.internal.backup;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Logging;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves backups to clients: first a {@link BackupHead}, then the snapshot data, one chunk per request. A download
+ * Serves backups to clients: first a {@link BackupHeader}, then the snapshot data, one chunk per request. A download
  * session expires after a minute without a request. Backups use their own worker thread, because reading a large
  * snapshot takes seconds.
  */
@@ -30,7 +30,7 @@ public final class BackupSender implements AutoCloseable {
     /** The size of every chunk except the last. All versions use this size. */
     public static final int PIECE_BYTES = 1 << 20;
 
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
     private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
@@ -90,14 +90,14 @@ public final class BackupSender implements AutoCloseable {
         }
         source.open(
                 clock.nanoTime() + Math.max(1, Math.min(leftNanos, TimeUnit.HOURS.toNanos(1))),
-                Replies.of(opened -> begin(opened, responder), failure -> responder.refuse(failure.text())),
+                ReplyCallbacks.of(opened -> begin(opened, responder), failure -> responder.refuse(failure.text())),
                 e -> responder.refuse(String.valueOf(e.getMessage())));
     }
 
     private synchronized void begin(BackupSource.Opened opened, Responder responder) {
         if (sessions.size() >= MAX_SESSIONS) {
             release(opened.source());
-            responder.refuse(Ids.nameOf(opened.head().id()) + " is sending " + MAX_SESSIONS
+            responder.refuse(MemberIds.nameOf(opened.head().id()) + " is sending " + MAX_SESSIONS
                     + " backups already: ask another member, or retry later");
             return;
         }

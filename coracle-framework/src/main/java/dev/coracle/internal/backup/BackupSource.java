@@ -3,7 +3,7 @@ package dev.coracle.internal.backup;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -31,7 +31,7 @@ public final class BackupSource implements AutoCloseable {
     }
 
     /** The header and the open snapshot of a backup. The recipient must close the source. */
-    public record Opened(BackupHead head, SnapshotStore.Source source) {}
+    public record Opened(BackupHeader head, SnapshotStore.Source source) {}
 
     private final SnapshotTaker snapshots;
     private final Opener opener;
@@ -72,14 +72,14 @@ public final class BackupSource implements AutoCloseable {
         if (identity.dialect() == Dialect.NATIVE) {
             open(deadlineNanos, MAX_TRIES, reply, unreadable);
         } else {
-            reply.failed(Replies.refused(NO_BACKUPS));
+            reply.failed(ReplyCallbacks.refused(NO_BACKUPS));
         }
     }
 
     private void open(long deadlineNanos, int tries, Reply<Opened> reply, Consumer<StorageException> unreadable) {
         Consumer<StorageException> retry =
                 tries > 1 ? e -> open(deadlineNanos, tries - 1, reply, unreadable) : unreadable;
-        snapshots.takeComplete(deadlineNanos, Replies.onDone(reply, snapshot -> {
+        snapshots.takeComplete(deadlineNanos, ReplyCallbacks.onDone(reply, snapshot -> {
             pendingOpens.add(() -> open(snapshot, reply, retry));
             worker.execute(this::drain);
             if (closed) {
@@ -90,12 +90,12 @@ public final class BackupSource implements AutoCloseable {
 
     private void open(SnapshotMetadata snapshot, Reply<Opened> reply, Consumer<StorageException> unreadable) {
         if (closed) {
-            reply.failed(Replies.failure(Failure.Kind.STOPPED, "the node has stopped"));
+            reply.failed(ReplyCallbacks.failure(Failure.Kind.STOPPED, "the node has stopped"));
             return;
         }
         try {
             SnapshotStore.Source source = opener.open(snapshot);
-            BackupHead head = BackupHead.of(
+            BackupHeader head = BackupHeader.of(
                     clock.timeMillis(), identity, address.get(), snapshot, source.size(), snapshot.index());
             reply.done(new Opened(head, source));
         } catch (StorageException e) {

@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  *       are new, or whose snapshot has become unavailable.
  *   <li>Each group is advanced to a barrier number (a mark) that no group had reached when the catalogue was read. A
  *       group advances earlier if it receives a message or an acknowledgment from a group that has passed the barrier.
- *       A {@link ChangeHold} delays catalogue changes during this step.
+ *       A {@link CatalogueChangeDelayer} delays catalogue changes during this step.
  *   <li>If the catalogue still lists the same groups, each group's part of the backup is its snapshot and its entries
  *       before the barrier. Otherwise another round follows, which reuses the existing snapshots.
  * </ol>
@@ -53,10 +53,10 @@ public final class ConsistentBackup {
      */
     private static final long MARKS_PER_DELETION = 1 << 20;
 
-    private final CutHosts hosts;
+    private final ConsistentBackupHosts hosts;
     private final CatalogueState first;
     private final GroupSelection selection;
-    private final CutParts parts;
+    private final ConsistentBackupParts parts;
     private final Map<GroupRow, Integer> pauses = new HashMap<>();
     private CatalogueState catalogue;
     private boolean holding;
@@ -67,18 +67,19 @@ public final class ConsistentBackup {
      * @param catalogue the catalogue, which must have just been read
      * @param number distinguishes this backup from others on the same hosts
      */
-    public ConsistentBackup(CutHosts hosts, CatalogueState catalogue, GroupSelection selection, long number) {
+    public ConsistentBackup(
+            ConsistentBackupHosts hosts, CatalogueState catalogue, GroupSelection selection, long number) {
         this.hosts = hosts;
         this.first = catalogue;
         this.catalogue = catalogue;
         this.selection = selection;
-        parts = new CutParts(hosts, number);
+        parts = new ConsistentBackupParts(hosts, number);
     }
 
-    /** Writes the selected groups as a {@link HostBackup}, and leaves the stream open. */
+    /** Writes the selected groups as a {@link HostBackupHeader}, and leaves the stream open. */
     public void write(OutputStream out) throws IOException, StorageException {
         try (parts) {
-            HostBackup head = cut();
+            HostBackupHeader head = cut();
             Consumer<String> doubts = hosts.doubts();
             if (doubts != null) {
                 nameMissing(head.groups(), doubts);
@@ -87,7 +88,7 @@ public final class ConsistentBackup {
         }
     }
 
-    /** Writes the only selected group as a {@link Backup}. */
+    /** Writes the only selected group as a {@link GroupBackupFormat}. */
     public void writeGroup(OutputStream out) throws IOException, StorageException {
         try (parts) {
             parts.write(cut().groups().get(0), out);
@@ -117,9 +118,9 @@ public final class ConsistentBackup {
         }
     }
 
-    private HostBackup cut() throws IOException {
+    private HostBackupHeader cut() throws IOException {
         try {
-            HostBackup head = selection.headOf(catalogue);
+            HostBackupHeader head = selection.headOf(catalogue);
             int lastMissing = Integer.MAX_VALUE;
             for (int round = 0; round < MAX_ROUNDS; round++) {
                 List<GroupRow> missing = head.groups().stream()
@@ -140,18 +141,18 @@ public final class ConsistentBackup {
                     + " tries to back them up at one moment. Upgrade all hosts, or take the backup again");
         } finally {
             if (holding) {
-                parts.tell(hosts.ids(), CutRequest.Step.RESUME);
+                parts.tell(hosts.ids(), ConsistentBackupRequest.Step.RESUME);
             }
         }
     }
 
     private void renewHold() {
         if (holding) {
-            parts.tell(hosts.ids(), CutRequest.Step.HOLD);
+            parts.tell(hosts.ids(), ConsistentBackupRequest.Step.HOLD);
         }
     }
 
-    private HostBackup readAgain() throws IOException {
+    private HostBackupHeader readAgain() throws IOException {
         catalogue = hosts.readCatalogue();
         parts.follow(catalogue);
         try {
@@ -182,9 +183,9 @@ public final class ConsistentBackup {
         int count = pauses.merge(absent, 1, Integer::sum);
         if (count > (absent.equals(first.group(absent.name())) ? MAX_PAUSES : MAX_PAUSES_IF_CHANGED)) {
             throw new IOException(
-                    "no host that was asked runs the group \"" + absent.name() + "\". " + HostBackup.LEAVE_OUT);
+                    "no host that was asked runs the group \"" + absent.name() + "\". " + HostBackupHeader.LEAVE_OUT);
         }
-        FetchedData.await(hosts.pause(PAUSE_NANOS << (count - 1)));
+        SnapshotDownloadStream.await(hosts.pause(PAUSE_NANOS << (count - 1)));
         return false;
     }
 

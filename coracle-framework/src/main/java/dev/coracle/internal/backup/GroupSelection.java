@@ -31,8 +31,9 @@ public record GroupSelection(
      * Returns the backup header for the selected groups. Throws an {@link IllegalArgumentException} if a named group
      * does not exist.
      */
-    public HostBackup headOf(CatalogueState catalogue) {
-        return HostBackup.of(catalogue, named == null ? clustersIn(catalogue).keySet() : named);
+    public HostBackupHeader headOf(CatalogueState catalogue) {
+        return HostBackupHeader.of(
+                catalogue, named == null ? clustersIn(catalogue).keySet() : named);
     }
 
     /** Returns whether the selection includes every group in the catalogue. */

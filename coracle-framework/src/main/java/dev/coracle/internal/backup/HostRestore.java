@@ -4,26 +4,26 @@ import dev.coracle.StartException;
 import dev.coracle.StoreRevisions;
 import dev.coracle.World;
 import dev.coracle.effects.LastEvent;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Kinds;
-import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.checkpoint.CheckpointStore;
-import dev.coracle.internal.checkpoint.Checkpoints;
-import dev.coracle.internal.directory.AgreementFile;
+import dev.coracle.internal.checkpoint.CheckpointDirectories;
+import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.settings.Version;
-import dev.coracle.internal.state.Envelope;
-import dev.coracle.internal.state.MemberContext;
+import dev.coracle.internal.directory.EffectAgreementFile;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.ClientSessionTable;
+import dev.coracle.internal.state.ConfChangeContextCodec;
+import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.MemberTable;
-import dev.coracle.internal.state.Sessions;
-import dev.coracle.internal.state.SnapshotHead;
+import dev.coracle.internal.state.SnapshotHeader;
 import dev.coracle.node.Agent;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
@@ -64,7 +64,7 @@ public final class HostRestore {
 
     private final World world;
     private final StoreRevisions revisions;
-    private final Map<String, Declaration> declarations = new LinkedHashMap<>();
+    private final Map<String, GroupDeclaration> declarations = new LinkedHashMap<>();
 
     /** The stream with each group's backup, in the order in which they are read. Several groups may share a stream. */
     private final Map<String, InputStream> streams = new LinkedHashMap<>();
@@ -84,10 +84,10 @@ public final class HostRestore {
         this.revisions = revisions;
     }
 
-    /** Adds the groups of a {@link HostBackup}, and reads its header. */
+    /** Adds the groups of a {@link HostBackupHeader}, and reads its header. */
     public void addHost(InputStream backup, Options wanted) throws IOException, StartException {
-        HostBackup head = HostBackup.read(backup);
-        for (Declaration declared : head.declarations()) {
+        HostBackupHeader head = HostBackupHeader.read(backup);
+        for (GroupDeclaration declared : head.declarations()) {
             declare(declared);
         }
         for (String group : head.groups()) {
@@ -95,14 +95,14 @@ public final class HostRestore {
         }
     }
 
-    /** Adds a single group with its {@link Backup}. */
+    /** Adds a single group with its {@link GroupBackupFormat}. */
     public void addGroup(String name, GroupTraits traits, InputStream backup, Options wanted) throws StartException {
-        declare(new Declaration(name, 0, traits, 0));
+        declare(new GroupDeclaration(name, 0, traits, 0));
         add(name, backup, wanted);
     }
 
-    private void declare(Declaration declared) throws StartException {
-        Declaration other = declarations.putIfAbsent(declared.name(), declared);
+    private void declare(GroupDeclaration declared) throws StartException {
+        GroupDeclaration other = declarations.putIfAbsent(declared.name(), declared);
         if (other != null && !other.equals(declared)) {
             throw refused(
                     "two backups have different groups or shards named \"" + declared.name() + "\": leave one out");
@@ -122,44 +122,48 @@ public final class HostRestore {
      */
     public void run(Path path) throws IOException, StartException, StorageException {
         requireComplete();
-        Backup.Reader first = new Backup.Reader(streams.values().iterator().next());
-        BackupHead origin = first.head();
+        GroupBackupFormat.Reader first =
+                new GroupBackupFormat.Reader(streams.values().iterator().next());
+        BackupHeader origin = first.head();
         long id = Math.max(1, ReplicaRow.hostOf(origin.id()));
         CatalogueCommand.Declare declare = new CatalogueCommand.Declare(
                 List.copyOf(declarations.values()), world.random().nextLong());
-        Catalogue catalogue = new Catalogue();
+        GroupCatalogue catalogue = new GroupCatalogue();
         catalogue.follow(ConfState.ofVoters(id));
         String refusal = catalogue.apply(declare);
-        if (!refusal.equals(Catalogue.ACCEPTED)) {
+        if (!refusal.equals(GroupCatalogue.ACCEPTED)) {
             throw refused(refusal);
         }
 
         List<Runnable> reports = new ArrayList<>();
         try (DataDirectory directory = DataDirectory.openForHost(world.disk(), path)) {
             directory.beginRestore();
-            Version required = Version.ofHosts(false);
+            CompatibilityVersion required = CompatibilityVersion.ofHosts(false);
             try (HostStorage files = openFiles(path)) {
                 LogStore root = files.openLog(HostStorage.ROOT);
                 Writer writer = new Writer(world, path, files, root.housekeeping(), id, revisions);
-                Backup.Reader reader = first;
+                GroupBackupFormat.Reader reader = first;
                 for (Map.Entry<String, InputStream> next : streams.entrySet()) {
                     GroupRow row = Objects.requireNonNull(catalogue.state().group(next.getKey()));
                     try {
                         Options wanted = Objects.requireNonNull(options.get(row.name()));
                         RestoredLog restored = writer.restore(
-                                row, reader == null ? new Backup.Reader(next.getValue()) : reader, wanted.publishes());
+                                row,
+                                reader == null ? new GroupBackupFormat.Reader(next.getValue()) : reader,
+                                wanted.publishes());
                         reports.add(() -> restored.lastEventOf(row.name(), streams.keySet())
                                 .ifPresent(wanted.lastEvents()));
-                        Version needed = restored.required();
-                        required = required.max(new Version(needed.level(), false, needed.application()));
+                        CompatibilityVersion needed = restored.required();
+                        required = required.max(new CompatibilityVersion(needed.level(), false, needed.application()));
                     } catch (IOException e) {
                         throw new IOException("group \"" + row.name() + "\" cannot be restored: " + e, e);
                     }
                     reader = null;
                 }
-                Bytes details = MemberContext.encode(new MemberTable.Details(origin.address(), origin.incarnation()));
+                Bytes details =
+                        ConfChangeContextCodec.encode(new MemberTable.Details(origin.address(), origin.incarnation()));
                 EntryId last = writer.found(root, new EntryId(0, 0), origin, details, required);
-                byte[] command = Envelope.wrap(CatalogueCommand.CODEC.encode(declare));
+                byte[] command = EntryEnvelope.wrap(CatalogueCommand.CODEC.encode(declare));
                 writer.commit(root, new Entry(last.term(), last.index() + 1, EntryType.NORMAL, command));
                 root.syncCommit();
             }
@@ -174,14 +178,14 @@ public final class HostRestore {
      */
     public void runWithoutGroups(Path path) throws IOException, StartException, StorageException {
         requireGroups();
-        List<BackupHead> heads = new ArrayList<>();
+        List<BackupHeader> heads = new ArrayList<>();
         for (InputStream stream : streams.values()) {
-            Backup.Reader reader = new Backup.Reader(stream);
+            GroupBackupFormat.Reader reader = new GroupBackupFormat.Reader(stream);
             reader.data().transferTo(OutputStream.nullOutputStream());
             reader.readEntries(entry -> {});
             heads.add(reader.head());
         }
-        BackupHead origin = heads.get(0);
+        BackupHeader origin = heads.get(0);
         long id = Math.max(1, ReplicaRow.hostOf(origin.id()));
         try (DataDirectory directory = DataDirectory.openForHost(world.disk(), path)) {
             directory.beginRestore();
@@ -190,7 +194,7 @@ public final class HostRestore {
                 new Writer(world, path, files, root.housekeeping(), id, revisions)
                         .foundRoot(root, origin, CatalogueState.awaiting(id, declarations.keySet()));
             }
-            finish(directory, origin, id, Version.PLACEMENT);
+            finish(directory, origin, id, CompatibilityVersion.PLACEMENT);
         }
     }
 
@@ -201,11 +205,12 @@ public final class HostRestore {
                 SharedLogOptions.of(WalOptions.DEFAULTS, world.threads().heap().maxBytes()));
     }
 
-    private void finish(DataDirectory directory, BackupHead origin, long id, Version required) throws StorageException {
+    private void finish(DataDirectory directory, BackupHeader origin, long id, CompatibilityVersion required)
+            throws StorageException {
         long clusterId = ClusterIds.restored(world.random().nextLong());
         directory.setAwaitsVote(false);
         directory.setFounder(false);
-        directory.setClusterFile(RestoredLog.clusterFile(origin, clusterId, origin.clusterName(), id, Kinds.HOST)
+        directory.setClusterFile(RestoredLog.clusterFile(origin, clusterId, origin.clusterName(), id, ClusterKinds.HOST)
                 .withFloor(required));
     }
 
@@ -223,8 +228,8 @@ public final class HostRestore {
                             + CatalogueState.MAX_REPLICAS
                             + ". Use `cluster restore --without-groups`, let enough hosts join, and restore into the running cluster");
         }
-        SmallRevisions.requireStore(revisions, declarations.values());
-        for (Declaration declared : declarations.values()) {
+        StoreRevisionLimiter.requireStore(revisions, declarations.values());
+        for (GroupDeclaration declared : declarations.values()) {
             List<String> missing = new ArrayList<>(declared.groupNames());
             missing.removeAll(streams.keySet());
             if (!missing.isEmpty()) {
@@ -244,23 +249,25 @@ public final class HostRestore {
     private record Writer(
             World world, Path path, HostStorage files, Agent housekeeping, long id, StoreRevisions revisions) {
         /** Writes one group's replica from its backup. */
-        RestoredLog restore(GroupRow row, Backup.Reader reader, boolean publishes)
+        RestoredLog restore(GroupRow row, GroupBackupFormat.Reader reader, boolean publishes)
                 throws IOException, StartException, StorageException {
             long key = row.replicas().get(0).key();
             GroupTraits traits = row.traits();
             LogStore log = files.openLog(key);
-            SnapshotStore snapshots =
-                    CheckpointStore.forStreams(new Checkpoints(world.disk(), files.snapshotFiles(key)));
+            SnapshotStore snapshots = CheckpointSnapshotStore.forStreams(
+                    new CheckpointDirectories(world.disk(), files.snapshotFiles(key)));
             makeRoom(log, 0);
-            SmallRevisions small = SmallRevisions.ifWanted(revisions, traits);
+            StoreRevisionLimiter small = StoreRevisionLimiter.ifWanted(revisions, traits);
             RestoredDigests agreed = new RestoredDigests();
-            Backup.EntrySink entries = entry -> commit(log, agreed.take(entry));
-            Refounding group = new Refounding(id, small == null ? entries : small.beforeEntries(entries));
+            GroupBackupFormat.EntrySink entries = entry -> commit(log, agreed.take(entry));
+            RestoredGroupBootstrap group =
+                    new RestoredGroupBootstrap(id, small == null ? entries : small.beforeEntries(entries));
             RestoredLog.Snapshots store = RestoredLog.Snapshots.of(snapshots, log);
             RestoredLog restored =
                     group.fill(reader, row.name(), traits, small == null ? store : small.beforeSnapshot(store));
-            AgreementFile.ofReplica(world.disk(), files.directoryOf(key)).replace(agreed.range());
-            EntryId last = found(log, restored.last(), reader.head(), Bytes.EMPTY, Version.ofHosts(traits.onDisk()));
+            EffectAgreementFile.ofReplica(world.disk(), files.directoryOf(key)).replace(agreed.range());
+            EntryId last = found(
+                    log, restored.last(), reader.head(), Bytes.EMPTY, CompatibilityVersion.ofHosts(traits.onDisk()));
             if (small != null) {
 
                 commit(log, small.entryAfter(last, row.clusterId(), world.timeMillis()));
@@ -271,26 +278,27 @@ public final class HostRestore {
         }
 
         /** Initializes the root group's log with a snapshot of the given catalogue. */
-        void foundRoot(LogStore root, BackupHead origin, CatalogueState catalogue)
+        void foundRoot(LogStore root, BackupHeader origin, CatalogueState catalogue)
                 throws IOException, StorageException {
             MemberTable.Details details = new MemberTable.Details(origin.address(), origin.incarnation());
-            SortedMap<Long, MemberTable.Details> members = Ids.byId();
+            SortedMap<Long, MemberTable.Details> members = MemberIds.byId();
             members.put(id, details);
-            MemberTable table = new MemberTable(members, Ids.sorted(List.of()), id + 1, Version.PLACEMENT);
+            MemberTable table =
+                    new MemberTable(members, MemberIds.sorted(List.of()), id + 1, CompatibilityVersion.PLACEMENT);
             SnapshotMetadata snapshot = new SnapshotMetadata(1, 1, ConfState.ofVoters(id));
             makeRoom(root, 0);
             RestoredLog.Snapshots.of(files.snapshotFiles(HostStorage.ROOT), root)
                     .write(
                             snapshot,
-                            new SnapshotHead(table, Sessions.none(), null),
+                            new SnapshotHeader(table, ClientSessionTable.none(), null),
                             new ByteArrayInputStream(catalogue.encode()));
-            found(root, snapshot.id(), origin, MemberContext.encode(details), Version.PLACEMENT);
+            found(root, snapshot.id(), origin, ConfChangeContextCodec.encode(details), CompatibilityVersion.PLACEMENT);
             root.syncCommit();
         }
 
-        EntryId found(LogStore log, EntryId last, BackupHead backup, Bytes details, Version required)
+        EntryId found(LogStore log, EntryId last, BackupHeader backup, Bytes details, CompatibilityVersion required)
                 throws IOException, StorageException {
-            return new Refounding(id, entry -> commit(log, entry))
+            return new RestoredGroupBootstrap(id, entry -> commit(log, entry))
                     .found(last, Math.max(world.timeMillis(), backup.timeMillis()), details, required);
         }
 

@@ -3,7 +3,7 @@ package dev.coracle.internal.backup;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupDeclaration;
 import java.util.List;
 
 /**
@@ -49,16 +49,16 @@ public enum RestoreStep {
      * @param declarations the groups' declarations; of their traits, only the type names are used
      * @param replaces whether existing groups are replaced
      */
-    public record Request(List<Declaration> declarations, List<String> groups, boolean replaces) {
+    public record Request(List<GroupDeclaration> declarations, List<String> groups, boolean replaces) {
         public ByteWriter write(ByteWriter out) {
-            return out.list(declarations, Declaration::write)
+            return out.list(declarations, GroupDeclaration::write)
                     .list(groups, (group, each) -> each.text(group))
                     .bool(replaces);
         }
 
         public static Request read(ByteReader in) throws MalformedException {
             return new Request(
-                    in.list("declarations", Declaration::read),
+                    in.list("declarations", GroupDeclaration::read),
                     in.list("groups", each -> each.text("group")),
                     in.bool("replaces"));
         }

@@ -1,9 +1,9 @@
 package dev.coracle.internal.backup;
 
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.effects.state.AgreementStore;
 import dev.coracle.internal.effects.state.EffectEntry;
-import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.effects.state.MatchedDigestStore;
+import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 
@@ -17,7 +17,7 @@ public final class RestoredDigests {
     /** Reads the next entry of the backup, and returns that entry. */
     public Entry take(Entry entry) {
         byte[] data = entry.data();
-        if (entry.type() == EntryType.NORMAL && data != null && data.length > 0 && data[0] == Envelope.EFFECTS) {
+        if (entry.type() == EntryType.NORMAL && data != null && data.length > 0 && data[0] == EntryEnvelope.EFFECTS) {
             try {
                 if (EffectEntry.decode(data) instanceof EffectEntry.Digest digest) {
                     last = Math.max(last, digest.last());
@@ -30,7 +30,7 @@ public final class RestoredDigests {
         return entry;
     }
 
-    public AgreementStore.Range range() {
-        return new AgreementStore.Range(0, last);
+    public MatchedDigestStore.Range range() {
+        return new MatchedDigestStore.Range(0, last);
     }
 }

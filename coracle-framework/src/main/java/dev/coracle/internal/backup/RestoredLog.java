@@ -2,13 +2,13 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.LastEvent;
-import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.directory.ClusterFile;
-import dev.coracle.internal.effects.state.SourceReader;
-import dev.coracle.internal.settings.Version;
-import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.effects.state.LastEventReader;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.MemberTable;
-import dev.coracle.internal.state.SnapshotHead;
+import dev.coracle.internal.state.SnapshotHeader;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
@@ -34,12 +34,15 @@ import org.jspecify.annotations.Nullable;
  * @param lastEvent the position of the last event, or null if the commands have no effects
  */
 public record RestoredLog(
-        EntryId last, Version required, @Nullable LastEvent lastEvent) {
+        EntryId last,
+        CompatibilityVersion required,
+        @Nullable LastEvent lastEvent) {
     private static final long GROUP = 0;
 
     /** Stores the snapshot with which a restored log starts. */
     public interface Snapshots {
-        void write(SnapshotMetadata metadata, SnapshotHead head, InputStream rest) throws IOException, StorageException;
+        void write(SnapshotMetadata metadata, SnapshotHeader head, InputStream rest)
+                throws IOException, StorageException;
 
         static Snapshots of(SnapshotStore store, LogStore log) {
             return (metadata, head, rest) -> {
@@ -68,19 +71,19 @@ public record RestoredLog(
      * @param entries appends each entry to the log
      */
     public static RestoredLog fill(
-            Backup.Reader reader,
+            GroupBackupFormat.Reader reader,
             long id,
             UnaryOperator<MemberTable> members,
             Snapshots snapshots,
-            Backup.EntrySink entries)
+            GroupBackupFormat.EntrySink entries)
             throws IOException, StorageException {
         EntryId start = reader.head().snapshot().id();
         SnapshotMetadata snapshot = new SnapshotMetadata(start.index(), start.term(), ConfState.ofVoters(id));
-        SourceReader source = new SourceReader();
-        Version[] required = {Version.NONE};
+        LastEventReader source = new LastEventReader();
+        CompatibilityVersion[] required = {CompatibilityVersion.NONE};
         if (snapshot.index() > 0) {
             InputStream data = reader.data();
-            SnapshotHead head = SnapshotHead.read(data);
+            SnapshotHeader head = SnapshotHeader.read(data);
             required[0] = head.table().required();
             snapshots.write(snapshot, head.with(members.apply(head.table())), source.readSnapshot(start, head, data));
         }
@@ -91,7 +94,7 @@ public record RestoredLog(
             Entry kept = change ? new Entry(entry.term(), entry.index(), EntryType.NORMAL, null) : entry;
             entries.accept(kept);
             source.readEntry(kept);
-            required[0] = required[0].max(Envelope.RequireVersion.in(kept.data()));
+            required[0] = required[0].max(EntryEnvelope.RequireVersion.in(kept.data()));
         });
         return new RestoredLog(
                 new EntryId(term[0], reader.head().lastIndex()),
@@ -110,7 +113,7 @@ public record RestoredLog(
     }
 
     /** Returns the cluster file for the only member of a new cluster, at the address recorded in a backup. */
-    public static ClusterFile clusterFile(BackupHead head, long clusterId, String name, long member, String runs) {
+    public static ClusterFile clusterFile(BackupHeader head, long clusterId, String name, long member, String runs) {
         return new ClusterFile(
                         Dialect.NATIVE,
                         clusterId,
@@ -120,10 +123,10 @@ public record RestoredLog(
                         ClusterFile.State.MEMBER,
                         head.address(),
                         List.of(),
-                        Ids.byId(),
-                        Ids.byId(),
+                        MemberIds.byId(),
+                        MemberIds.byId(),
                         ClusterFile.Past.NONE,
-                        Version.NONE,
+                        CompatibilityVersion.NONE,
                         runs,
                         ClusterFile.Founding.NONE)
                 .inNewCluster(clusterId);

@@ -1,12 +1,12 @@
 package dev.coracle.internal.backup;
 
 import dev.coracle.Member;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.request.PendingRequests;
-import dev.coracle.internal.request.Route;
-import dev.coracle.internal.request.TaskContext;
-import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -24,31 +24,31 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SnapshotTaker {
 
-    private final Supplier<@Nullable TaskContext> context;
+    private final Supplier<@Nullable LeaderTaskContext> context;
     private final Supplier<List<Member>> members;
-    private final Route route;
+    private final LeaderRoute route;
     private final long requestTimeoutNanos;
 
     /** How long a snapshot request waits for a leader to be elected. */
     private final long leaderTimeoutNanos;
 
     public SnapshotTaker(
-            Supplier<@Nullable TaskContext> context,
+            Supplier<@Nullable LeaderTaskContext> context,
             Supplier<List<Member>> members,
-            Route route,
+            LeaderRoute route,
             Duration requestTimeout,
             long electionNanos) {
         this.context = context;
         this.members = members;
         this.route = route;
-        this.requestTimeoutNanos = Collections.min(List.of(requestTimeout, PendingRequests.MAX_TIMEOUT))
+        this.requestTimeoutNanos = Collections.min(List.of(requestTimeout, PendingRequestTracker.MAX_TIMEOUT))
                 .toNanos();
         this.leaderTimeoutNanos = Math.min(3 * electionNanos, requestTimeoutNanos / 2);
     }
 
     /** Takes a snapshot that covers all previously acknowledged writes. Fails if there is no leader. */
     void takeComplete(long deadlineNanos, Reply<SnapshotMetadata> reply) {
-        TaskContext local = context.get();
+        LeaderTaskContext local = context.get();
         if (local == null) {
             reply.failed(route.notRunning());
             return;
@@ -56,7 +56,7 @@ public final class SnapshotTaker {
         RaftNode node = local.node();
         node.read(
                 cappedDeadline(requestTimeoutNanos, deadlineNanos),
-                Replies.onDone(reply, index -> node.snapshot(deadlineNanos, reply)));
+                ReplyCallbacks.onDone(reply, index -> node.snapshot(deadlineNanos, reply)));
     }
 
     /**
@@ -64,7 +64,7 @@ public final class SnapshotTaker {
      * this member knows to be committed.
      */
     public void take(long deadlineNanos, Reply<SnapshotMetadata> reply) {
-        TaskContext local = context.get();
+        LeaderTaskContext local = context.get();
         if (local == null) {
             reply.failed(route.notRunning());
             return;
@@ -92,7 +92,7 @@ public final class SnapshotTaker {
      * Takes a snapshot after the linearizable read has timed out. Each member is first asked whether it is the leader,
      * because the read also times out if there is a leader but this member lags.
      */
-    private void takeUnconfirmed(TaskContext local, long deadlineNanos, Reply<SnapshotMetadata> reply) {
+    private void takeUnconfirmed(LeaderTaskContext local, long deadlineNanos, Reply<SnapshotMetadata> reply) {
         List<CompletableFuture<Boolean>> leading =
                 members.get().stream().map(member -> isLeader(local, member)).toList();
         var unused = CompletableFuture.allOf(leading.toArray(CompletableFuture[]::new))
@@ -104,18 +104,18 @@ public final class SnapshotTaker {
                                 .log()
                                 .warn(
                                         "{} reaches no leader: its snapshot covers only what it knows to be committed",
-                                        Ids.nameOf(local.node().id()));
+                                        MemberIds.nameOf(local.node().id()));
                         local.node().snapshot(deadlineNanos, reply);
                     }
                 });
     }
 
-    private CompletableFuture<Boolean> isLeader(TaskContext local, Member member) {
+    private CompletableFuture<Boolean> isLeader(LeaderTaskContext local, Member member) {
         boolean presumedLeader = local.node().view().leader() == member.id();
         if (member.id() == local.node().id()) {
             return CompletableFuture.completedFuture(presumedLeader);
         }
-        return Calls.members(
+        return RpcCalls.members(
                         local.caller(),
                         local.identity().clusterId(),
                         member.address(),
@@ -124,7 +124,8 @@ public final class SnapshotTaker {
                         ? list.leader() == member.id()
                         // Older versions and raftify refuse this call, which still shows that they are running.
                         : presumedLeader
-                                && Calls.leaderFailure(error, member.id()).certainty() == Failure.Certainty.NOT_DONE);
+                                && RpcCalls.leaderFailure(error, member.id()).certainty()
+                                        == Failure.Certainty.NOT_DONE);
     }
 
     private long cappedDeadline(long timeoutNanos, long deadlineNanos) {

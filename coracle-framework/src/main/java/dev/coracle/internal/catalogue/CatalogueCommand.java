@@ -4,7 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A command of the {@link Catalogue}. Every command is idempotent. The first byte of a command's encoding identifies
+ * A command of the {@link GroupCatalogue}. Every command is idempotent. The first byte of a command's encoding identifies
  * its type.
  */
 public sealed interface CatalogueCommand {
@@ -27,7 +27,7 @@ public sealed interface CatalogueCommand {
 
         @Override
         public int levelOf(CatalogueCommand command) {
-            return command instanceof Declare || command instanceof Forget ? 0 : Version.PLACEMENT.level();
+            return command instanceof Declare || command instanceof Forget ? 0 : CompatibilityVersion.PLACEMENT.level();
         }
 
         @Override
@@ -76,7 +76,7 @@ public sealed interface CatalogueCommand {
      *
      * @param seed a random number from which the groups' cluster IDs are derived
      */
-    record Declare(List<Declaration> declarations, long seed) implements CatalogueCommand {
+    record Declare(List<GroupDeclaration> declarations, long seed) implements CatalogueCommand {
         private static final int TAG = 1;
 
         public Declare {
@@ -85,7 +85,7 @@ public sealed interface CatalogueCommand {
 
         @Override
         public int applicationVersion() {
-            return declarations.stream().mapToInt(Declaration::since).max().orElse(0);
+            return declarations.stream().mapToInt(GroupDeclaration::since).max().orElse(0);
         }
 
         @Override
@@ -100,9 +100,9 @@ public sealed interface CatalogueCommand {
 
         private static Declare read(ByteReader in) throws MalformedException {
             long seed = in.int64("seed");
-            List<Declaration> declarations = new ArrayList<>();
+            List<GroupDeclaration> declarations = new ArrayList<>();
             for (int i = in.count("declarations", 1); i > 0; i--) {
-                declarations.add(Declaration.read(in));
+                declarations.add(GroupDeclaration.read(in));
             }
             return new Declare(declarations, seed);
         }
@@ -135,7 +135,7 @@ public sealed interface CatalogueCommand {
 
         public Place {
             layouts = Collections.unmodifiableMap(new TreeMap<>(layouts));
-            for (Declaration declared : declare.declarations()) {
+            for (GroupDeclaration declared : declare.declarations()) {
                 if (!layouts.keySet().containsAll(declared.groupNames())) {
                     throw new IllegalArgumentException("layouts: \"" + declared.name() + "\" lacks one");
                 }
@@ -266,7 +266,7 @@ public sealed interface CatalogueCommand {
         /**
          * Reports that one host's replica of a deleted group has stopped.
          *
-         * @param voters the value of {@link Deletion#staying} for the replica's configuration, or 0 if the replica
+         * @param voters the value of {@link PendingGroupDeletion#staying} for the replica's configuration, or 0 if the replica
          *     never ran or its host was removed
          */
         public record Stop(String group, long id, long host, int voters) {}
@@ -314,22 +314,22 @@ public sealed interface CatalogueCommand {
      * @param declarations the declarations of the groups that do not exist yet
      * @param applicationVersion the application version that the groups' logs require
      */
-    record Found(List<Declaration> declarations, List<Founding> foundings, int applicationVersion)
+    record Found(List<GroupDeclaration> declarations, List<GroupRestorePlan> foundings, int applicationVersion)
             implements CatalogueCommand {
         private static final int TAG = 11;
 
         @Override
         public void write(ByteWriter out) {
             out.int8(TAG)
-                    .list(declarations, Declaration::write)
-                    .list(foundings, Founding::write)
+                    .list(declarations, GroupDeclaration::write)
+                    .list(foundings, GroupRestorePlan::write)
                     .int32(applicationVersion);
         }
 
         private static Found read(ByteReader in) throws MalformedException {
             return new Found(
-                    in.list("declarations", Declaration::read),
-                    in.list("foundings", Founding::read),
+                    in.list("declarations", GroupDeclaration::read),
+                    in.list("foundings", GroupRestorePlan::read),
                     in.int32("applicationVersion"));
         }
     }

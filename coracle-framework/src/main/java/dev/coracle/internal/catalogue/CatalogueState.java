@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
  */
 public record CatalogueState(
         List<Long> hosts,
-        Rows groups,
+        GroupRowMap groups,
         SortedMap<String, Integer> shards,
         long nextGroup,
         long nextKey,
         boolean paused,
-        Deletions deletions) {
+        DeletedGroups deletions) {
     /** The maximum number of groups, excluding the root group and including groups whose deletion is pending. */
     public static final int MAX_GROUPS = 2048;
 
@@ -43,8 +43,8 @@ public record CatalogueState(
     public static final int MAX_HOSTS = 32;
 
     /** The catalogue before the first entry. Group ID 0 and replica key 0 are reserved for the root group. */
-    public static final CatalogueState EMPTY =
-            new CatalogueState(List.of(), Rows.EMPTY, Collections.emptySortedMap(), 1, 1, false, Deletions.NONE);
+    public static final CatalogueState EMPTY = new CatalogueState(
+            List.of(), GroupRowMap.EMPTY, Collections.emptySortedMap(), 1, 1, false, DeletedGroups.NONE);
 
     private static final int FIRST_VERSION = 1;
 
@@ -67,12 +67,12 @@ public record CatalogueState(
     public static CatalogueState awaiting(long host, Collection<String> names) {
         return new CatalogueState(
                 List.of(host),
-                Rows.EMPTY,
+                GroupRowMap.EMPTY,
                 EMPTY.shards,
                 names.size() + 1L,
                 1,
                 false,
-                new Deletions(Deletions.NONE.pending(), new TreeSet<>(names)));
+                new DeletedGroups(DeletedGroups.NONE.pending(), new TreeSet<>(names)));
     }
 
     private static void requireDistinctNumbers(Collection<GroupRow> rows, long nextGroup, long nextKey) {
@@ -121,9 +121,9 @@ public record CatalogueState(
 
     /** Returns the reduced state that is sent to clients. See {@link GroupRow#forClients}. */
     public CatalogueState forClients() {
-        Rows rows = Rows.EMPTY.with(
+        GroupRowMap rows = GroupRowMap.EMPTY.with(
                 List.of(), groups.values().stream().map(GroupRow::forClients).toList());
-        return new CatalogueState(hosts, rows, shards, nextGroup, nextKey, false, Deletions.NONE);
+        return new CatalogueState(hosts, rows, shards, nextGroup, nextKey, false, DeletedGroups.NONE);
     }
 
     /**
@@ -192,7 +192,7 @@ public record CatalogueState(
      * Returns a description of how a declaration conflicts with the existing group or shard set of that name, or null
      * if there is no conflict.
      */
-    public @Nullable String conflict(Declaration declared) {
+    public @Nullable String conflict(GroupDeclaration declared) {
         String name = declared.name();
         int count = shards.getOrDefault(name, 0);
         GroupRow first = first(name);
@@ -252,14 +252,14 @@ public record CatalogueState(
             ByteReader.require(shards.put(in.text("set"), in.int32("shards")) == null, "sets", "a name occurs twice");
         }
         boolean paused = version >= WITH_ASSIGNMENTS && in.bool("paused");
-        Deletions deletions = version == VERSION ? Deletions.read(in) : Deletions.NONE;
+        DeletedGroups deletions = version == VERSION ? DeletedGroups.read(in) : DeletedGroups.NONE;
         in.end("catalogue");
         try {
             requireDistinctNumbers(groups.values(), nextGroup, nextKey);
             requireCompleteSets(shards, groups.keySet());
             return new CatalogueState(
                     List.copyOf(hosts),
-                    Rows.EMPTY.with(List.of(), groups.values()),
+                    GroupRowMap.EMPTY.with(List.of(), groups.values()),
                     shards,
                     nextGroup,
                     nextKey,

@@ -12,7 +12,7 @@ import java.util.TreeMap;
  *
  * @param hosts the host IDs in ascending order, including the assignment's leader and its move target, if any
  */
-public record GroupLayout(List<Long> hosts, Assignment assignment) {
+public record GroupLayout(List<Long> hosts, ReplicaAssignment assignment) {
     public GroupLayout {
         hosts = hosts.stream().distinct().sorted().toList();
         if (!hosts.contains(assignment.leader())
@@ -26,7 +26,7 @@ public record GroupLayout(List<Long> hosts, Assignment assignment) {
     }
 
     static GroupLayout read(ByteReader in) throws MalformedException {
-        return new GroupLayout(in.ids("hosts"), Assignment.read(in));
+        return new GroupLayout(in.ids("hosts"), ReplicaAssignment.read(in));
     }
 
     static void writeAll(Map<String, GroupLayout> byGroup, ByteWriter out) {

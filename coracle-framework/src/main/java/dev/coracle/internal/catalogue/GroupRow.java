@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One group's record in the catalogue. The group's ID, name and traits never change. Its cluster ID changes only
- * through a restore or recovery ({@link Founding}).
+ * through a restore or recovery ({@link GroupRestorePlan}).
  *
  * @param id the group's ID, assigned from 1 in order of creation
  * @param firstMembers the initial voters in ascending order, which alone may write the group's bootstrap entries; empty
@@ -28,9 +28,9 @@ public record GroupRow(
         List<Long> firstMembers,
         int additions,
         List<ReplicaRow> replicas,
-        @Nullable Assignment assignment,
+        @Nullable ReplicaAssignment assignment,
         boolean created,
-        @Nullable Seed seed) {
+        @Nullable SeedReplica seed) {
     // The flag bits in the first byte of an encoded row.
     private static final int ASSIGNED = 1;
     private static final int CREATED = 2;
@@ -70,7 +70,7 @@ public record GroupRow(
     }
 
     /** Returns the group's seed if the group was restored or recovered from the given replica, and null otherwise. */
-    public @Nullable Seed seedOf(ReplicaRow replica) {
+    public @Nullable SeedReplica seedOf(ReplicaRow replica) {
         return seed != null && seed.key() == replica.key() ? seed : null;
     }
 
@@ -154,8 +154,9 @@ public record GroupRow(
         return named;
     }
 
-    GroupRow with(int newAdditions, List<ReplicaRow> newReplicas, @Nullable Assignment newAssignment) {
-        Seed kept = seed != null && newReplicas.stream().anyMatch(replica -> replica.key() == seed.key()) ? seed : null;
+    GroupRow with(int newAdditions, List<ReplicaRow> newReplicas, @Nullable ReplicaAssignment newAssignment) {
+        SeedReplica kept =
+                seed != null && newReplicas.stream().anyMatch(replica -> replica.key() == seed.key()) ? seed : null;
         return new GroupRow(
                 id, name, traits, clusterId, firstMembers, newAdditions, newReplicas, newAssignment, created, kept);
     }
@@ -201,8 +202,8 @@ public record GroupRow(
             for (int i = in.count("replicas", 17); i > 0; i--) {
                 replicas.add(ReplicaRow.read(in));
             }
-            Assignment assignment = (flags & ASSIGNED) == 0 ? null : Assignment.read(in);
-            Seed seed = (flags & SEEDED) == 0 ? null : Seed.read(in);
+            ReplicaAssignment assignment = (flags & ASSIGNED) == 0 ? null : ReplicaAssignment.read(in);
+            SeedReplica seed = (flags & SEEDED) == 0 ? null : SeedReplica.read(in);
             return new GroupRow(
                     id,
                     name,

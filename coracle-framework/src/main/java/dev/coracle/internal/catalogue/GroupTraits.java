@@ -1,6 +1,6 @@
 package dev.coracle.internal.catalogue;
 
-import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.base.ClusterKinds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The properties of a group that are fixed when it is created.
  *
  * @param type the name of the group's type
- * @param kind the kind of application that the group runs; see {@link Kinds}
+ * @param kind the kind of application that the group runs; see {@link ClusterKinds}
  * @param onDisk whether the group's state machine is disk-based
  */
 public record GroupTraits(String type, String kind, boolean onDisk) {
@@ -26,8 +26,8 @@ public record GroupTraits(String type, String kind, boolean onDisk) {
         if (!type.equals(declared.type)) {
             return "has the type \"" + type + "\", and is declared with \"" + declared.type + "\"";
         }
-        if (!Kinds.match(kind, declared.kind)) {
-            return "is " + Kinds.describe(kind) + ", and is declared as " + Kinds.describe(declared.kind);
+        if (!ClusterKinds.match(kind, declared.kind)) {
+            return "is " + ClusterKinds.describe(kind) + ", and is declared as " + ClusterKinds.describe(declared.kind);
         }
         return onDisk == declared.onDisk
                 ? null

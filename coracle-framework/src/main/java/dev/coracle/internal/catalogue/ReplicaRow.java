@@ -1,6 +1,6 @@
 package dev.coracle.internal.catalogue;
 
-import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -19,14 +19,14 @@ public record ReplicaRow(long memberId, long key, boolean leaving) {
     /** The highest valid host ID. */
     public static final long MAX_HOST_ID = 0xffff_ffffL;
 
-    /** Matches the name that {@code Ids.nameOf} produces for a replica that was added after its group's creation. */
+    /** Matches the name that {@code MemberIds.nameOf} produces for a replica that was added after its group's creation. */
     private static final Pattern MEMBER = Pattern.compile("\\bnode (\\d{10,18})\\b");
 
     /**
      * Replaces the member IDs in a message about a hosted group with host IDs, which are the IDs that operators know.
      */
     public static String namingHosts(String text) {
-        return MEMBER.matcher(text).replaceAll(member -> Ids.nameOf(hostOf(Long.parseLong(member.group(1)))));
+        return MEMBER.matcher(text).replaceAll(member -> MemberIds.nameOf(hostOf(Long.parseLong(member.group(1)))));
     }
 
     /** Returns the host ID that is part of a member ID. */

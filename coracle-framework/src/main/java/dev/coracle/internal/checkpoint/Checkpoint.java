@@ -6,7 +6,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** A checkpoint of a disk-based state machine: a directory, and the list of the files that it must contain. */
-record Checkpoint(FileTree tree, FileList list) {
+record Checkpoint(FileTree tree, CheckpointFileList list) {
     static final String WRONG_CHECKSUM = "does not match its checksum";
     static final String BROKEN_SUFFIX = ".broken";
 
@@ -21,12 +21,12 @@ record Checkpoint(FileTree tree, FileList list) {
 
     /** Reads all files, and checks their sizes and checksums. */
     void verify() throws IOException, DamagedException {
-        for (FileList.File file : list.files()) {
+        for (CheckpointFileList.File file : list.files()) {
             check(file, true);
         }
     }
 
-    void check(FileList.File file, boolean read) throws IOException, DamagedException {
+    void check(CheckpointFileList.File file, boolean read) throws IOException, DamagedException {
         String fault = faultOf(file, read);
         if (fault != null) {
             throw damaged(file, fault);
@@ -34,7 +34,7 @@ record Checkpoint(FileTree tree, FileList list) {
     }
 
     /** Reads a file into {@code sink}, and throws afterwards if the file is corrupt. */
-    void read(FileList.File file, FileTree.PieceSink sink) throws IOException, DamagedException {
+    void read(CheckpointFileList.File file, FileTree.PieceSink sink) throws IOException, DamagedException {
         if (!file.equals(tree.read(file.name(), sink))) {
             throw damaged(file, WRONG_CHECKSUM);
         }
@@ -45,7 +45,7 @@ record Checkpoint(FileTree tree, FileList list) {
      * {@code read} is true, or if the file is not older than the checkpoint's directory.
      */
     @Nullable
-    String faultOf(FileList.File file, boolean read) throws IOException {
+    String faultOf(CheckpointFileList.File file, boolean read) throws IOException {
         Disk.Attributes found = tree.find(file.name());
         if (found == null || found.kind() != Disk.Attributes.Kind.FILE) {
             return tree.find(file.name() + BROKEN_SUFFIX) == null
@@ -65,7 +65,7 @@ record Checkpoint(FileTree tree, FileList list) {
         }
     }
 
-    IOException unreadable(FileList.File file, IOException cause) {
+    IOException unreadable(CheckpointFileList.File file, IOException cause) {
         return new IOException("reading " + tree.path(file.name()) + " failed: " + cause, cause);
     }
 
@@ -75,7 +75,7 @@ record Checkpoint(FileTree tree, FileList list) {
      */
     void mendFrom(Checkpoint equal) throws IOException, DamagedException {
         tree.createDirectories(list);
-        for (FileList.File file : list.files()) {
+        for (CheckpointFileList.File file : list.files()) {
             try {
                 check(file, true);
             } catch (IOException | DamagedException unsound) {
@@ -87,7 +87,7 @@ record Checkpoint(FileTree tree, FileList list) {
         tree.syncDirectories(list);
     }
 
-    DamagedException damaged(FileList.File file, String fault) {
+    DamagedException damaged(CheckpointFileList.File file, String fault) {
         return new DamagedException("the checkpoint's file " + tree.path(file.name()) + " " + fault
                 + ". Restore the file, or remove this member from the cluster and let it join again with an empty"
                 + " directory; without other members, restore a backup. If the state machine wrote to the file, mend its"

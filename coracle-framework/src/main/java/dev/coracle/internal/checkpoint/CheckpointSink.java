@@ -1,6 +1,6 @@
 package dev.coracle.internal.checkpoint;
 
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
@@ -15,13 +15,13 @@ import org.slf4j.LoggerFactory;
  * to a checkpoint directory. A snapshot that is not a checkpoint is written entirely to the {@code .snap} file.
  */
 final class CheckpointSink implements SnapshotStore.Sink {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private final SnapshotStore.Sink snap;
-    private final Checkpoints.Hold hold;
+    private final CheckpointDirectories.Hold hold;
     private final Executor worker;
     private final Runnable onLackOfRoom;
-    private final Manifest manifest = new Manifest();
+    private final CheckpointManifest manifest = new CheckpointManifest();
 
     /** The state of the incoming checkpoint, or null until a checkpoint's manifest has been received completely. */
     private @Nullable Receiving receiving;
@@ -32,7 +32,8 @@ final class CheckpointSink implements SnapshotStore.Sink {
      */
     private boolean broken;
 
-    private record Receiving(FileTree temporary, FileList list, Unpacker unpacker, EarlySync sync) {}
+    private record Receiving(
+            FileTree temporary, CheckpointFileList list, CheckpointFileExtractor unpacker, BackgroundFileSyncer sync) {}
 
     private final OutputStream data = new OutputStream() {
         @Override
@@ -54,7 +55,7 @@ final class CheckpointSink implements SnapshotStore.Sink {
      *
      * @param worker syncs files in the background; {@link #commit} syncs any that remain
      */
-    CheckpointSink(SnapshotStore.Sink snap, Checkpoints.Hold hold, Executor worker, Runnable onLackOfRoom) {
+    CheckpointSink(SnapshotStore.Sink snap, CheckpointDirectories.Hold hold, Executor worker, Runnable onLackOfRoom) {
         this.snap = snap;
         this.hold = hold;
         this.worker = worker;
@@ -69,13 +70,16 @@ final class CheckpointSink implements SnapshotStore.Sink {
     private void split(byte[] bytes, int offset, int length) throws IOException {
         int taken = manifest.add(bytes, offset, length);
         snap.data().write(bytes, offset, taken);
-        FileList list = manifest.files();
+        CheckpointFileList list = manifest.files();
         if (list != null && receiving == null) {
             FileTree temporary = hold.newTemporary();
             temporary.createDirectories(list);
             requireRoom(temporary, list);
             receiving = new Receiving(
-                    temporary, list, new Unpacker(temporary, list), new EarlySync(temporary, list, worker));
+                    temporary,
+                    list,
+                    new CheckpointFileExtractor(temporary, list),
+                    new BackgroundFileSyncer(temporary, list, worker));
         }
         if (receiving == null) {
             snap.data().write(bytes, offset + taken, length - taken);
@@ -86,7 +90,7 @@ final class CheckpointSink implements SnapshotStore.Sink {
         }
     }
 
-    private void requireRoom(FileTree tree, FileList list) throws IOException {
+    private void requireRoom(FileTree tree, CheckpointFileList list) throws IOException {
         long usableBytes = tree.disk().usableSpace(tree.root());
         if (usableBytes < list.totalBytes()) {
             onLackOfRoom.run();

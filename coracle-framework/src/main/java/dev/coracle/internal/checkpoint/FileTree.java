@@ -83,14 +83,14 @@ public record FileTree(Disk disk, Path root) {
         }
     }
 
-    void createDirectories(FileList list) throws IOException {
+    void createDirectories(CheckpointFileList list) throws IOException {
         disk.createDirectories(root);
         for (String directory : list.directories()) {
             disk.createDirectories(path(directory));
         }
     }
 
-    void syncDirectories(FileList list) throws IOException {
+    void syncDirectories(CheckpointFileList list) throws IOException {
         for (String directory : list.directories()) {
             disk.syncDirectory(path(directory));
         }
@@ -114,7 +114,7 @@ public record FileTree(Disk disk, Path root) {
     }
 
     /** Reads a whole file into {@code sink}, and returns the file's size and checksum. */
-    FileList.File read(String name, PieceSink sink) throws IOException {
+    CheckpointFileList.File read(String name, PieceSink sink) throws IOException {
         try (DiskFile file = disk.open(path(name), Disk.Mode.READ)) {
             ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(BUFFER_BYTES, file.size() + 1));
             CRC32C checksum = new CRC32C();
@@ -124,7 +124,7 @@ public record FileTree(Disk disk, Path root) {
                 sink.accept(buffer.flip(), position);
                 position += count;
             }
-            return new FileList.File(name, position, (int) checksum.getValue());
+            return new CheckpointFileList.File(name, position, (int) checksum.getValue());
         }
     }
 

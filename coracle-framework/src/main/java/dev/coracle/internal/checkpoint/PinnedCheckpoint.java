@@ -1,9 +1,9 @@
 package dev.coracle.internal.checkpoint;
 
 import dev.coracle.DiskStateMachine;
-import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.application.ApplicationCodeGuard;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.state.MachineSnapshots;
+import dev.coracle.internal.state.StateMachineSnapshotter;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
@@ -26,15 +26,15 @@ import org.jspecify.annotations.Nullable;
  * The snapshot writer then checksums and syncs the files that are not shared with the previous checkpoint, publishes
  * the directory, and writes the list of files.
  */
-final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
+final class PinnedCheckpoint implements StateMachineSnapshotter.PinnedFiles {
     /**
      * The number of bytes that may be copied instead of linked without a warning. A storage engine may link small files
      * that the state machine does not declare as unchanging.
      */
     private static final long NEGLIGIBLE_BYTES = 1 << 20;
 
-    private final Checkpoints checkpoints;
-    private final Checkpoints.Hold hold;
+    private final CheckpointDirectories checkpoints;
+    private final CheckpointDirectories.Hold hold;
     private final WorkingDirectory working;
     private final Consumer<StorageException> stop;
     private final LongConsumer onPublished;
@@ -63,7 +63,7 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
      * @param onPublished receives the total size of the files once the checkpoint is published
      */
     PinnedCheckpoint(
-            Checkpoints checkpoints,
+            CheckpointDirectories checkpoints,
             long index,
             WorkingDirectory working,
             Consumer<StorageException> stop,
@@ -91,7 +91,7 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
             taken = new Taken(tree, tree.files(), copies);
         } catch (Throwable e) {
             failure = new IOException(
-                    "the state machine's checkpoint failed: " + ApplicationCode.describe(e)
+                    "the state machine's checkpoint failed: " + ApplicationCodeGuard.describe(e)
                             + ". The log keeps all commands until a later one succeeds",
                     e);
         }
@@ -131,8 +131,8 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
                 working.warnOfCopies("the checkpoint has a copy of " + name);
             }
         }
-        CopyList.write(tree, copies);
-        copies.add(CopyList.NAME);
+        CopiedFileList.write(tree, copies);
+        copies.add(CopiedFileList.NAME);
         return copies;
     }
 
@@ -149,15 +149,15 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
                     .mapToLong(Disk.Attributes::size)
                     .sum();
         }
-        Map<String, FileList.File> unchanged = unchangedFiles(taken);
-        List<FileList.File> files = new ArrayList<>();
+        Map<String, CheckpointFileList.File> unchanged = unchangedFiles(taken);
+        List<CheckpointFileList.File> files = new ArrayList<>();
         for (String name : taken.files().keySet()) {
-            FileList.File known = unchanged.get(name);
+            CheckpointFileList.File known = unchanged.get(name);
             files.add(known == null ? seal(taken, name) : known);
         }
-        FileList list;
+        CheckpointFileList list;
         try {
-            list = new FileList(files);
+            list = new CheckpointFileList(files);
         } catch (MalformedException e) {
             throw new IOException("the state machine's checkpoint is refused: " + e.getMessage(), e);
         }
@@ -170,12 +170,12 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
      * Returns the files that are shared with the previous checkpoint. Files are compared by identity, because a storage
      * engine may reuse names.
      */
-    private Map<String, FileList.File> unchangedFiles(Taken next) throws IOException {
-        Map<String, FileList.File> unchanged = new HashMap<>();
+    private Map<String, CheckpointFileList.File> unchangedFiles(Taken next) throws IOException {
+        Map<String, CheckpointFileList.File> unchanged = new HashMap<>();
         Checkpoint previous = checkpoints.newest();
         if (previous != null) {
             Predicate<Disk.@Nullable Attributes> inUse = working.files();
-            for (FileList.File file : previous.list().files()) {
+            for (CheckpointFileList.File file : previous.list().files()) {
                 Disk.Attributes found = previous.tree().find(file.name());
                 boolean shared = next.tree().has(file.name(), found);
                 if ((shared || inUse.test(found)) && previous.faultOf(file, false) != null) {
@@ -195,8 +195,8 @@ final class PinnedCheckpoint implements MachineSnapshots.PinnedFiles {
         return unchanged;
     }
 
-    private FileList.File seal(Taken next, String name) throws IOException {
-        FileList.File file = next.tree().read(name, (piece, position) -> checkpoints.requireOpen());
+    private CheckpointFileList.File seal(Taken next, String name) throws IOException {
+        CheckpointFileList.File file = next.tree().read(name, (piece, position) -> checkpoints.requireOpen());
         try {
             next.tree().sync(name);
         } catch (IOException e) {

@@ -1,7 +1,7 @@
 package dev.coracle.internal.checkpoint;
 
 import dev.coracle.StateMachine;
-import dev.coracle.internal.state.MachineSnapshots;
+import dev.coracle.internal.state.StateMachineSnapshotter;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -43,7 +43,7 @@ final class RevocablePin implements StateMachine.PinnedState {
 
     private void requireValid() throws IOException {
         if (revoked) {
-            throw new MachineSnapshots.UnavailableException(
+            throw new StateMachineSnapshotter.UnavailableException(
                     "the state machine was closed, for a stop or for a leader's snapshot");
         }
     }

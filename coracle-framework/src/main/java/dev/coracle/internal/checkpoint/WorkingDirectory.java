@@ -1,6 +1,6 @@
 package dev.coracle.internal.checkpoint;
 
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class WorkingDirectory {
     public static final String NAME = "state";
 
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /**
      * The subdirectory that the state machine uses if the working directory has other contents, such as
@@ -40,12 +40,12 @@ public final class WorkingDirectory {
     private static final String MARKER = NAME + ".disposable";
 
     /** The parts of a data directory that must not be located inside the working directory. */
-    private static final List<String> DURABLE_PARTS = List.of("lock", "wal", "log", "snap", Checkpoints.NAME);
+    private static final List<String> DURABLE_PARTS = List.of("lock", "wal", "log", "snap", CheckpointDirectories.NAME);
 
     private final Disk disk;
     private final Path parent;
     private final Path root;
-    private final Checkpoints checkpoints;
+    private final CheckpointDirectories checkpoints;
 
     /** The state machine's files. Does not change after the first {@link #clear}. */
     private volatile FileTree tree;
@@ -61,7 +61,7 @@ public final class WorkingDirectory {
     private long stages;
     private boolean warnedOfCopies;
 
-    WorkingDirectory(Disk disk, Path dataDirectory, Checkpoints checkpoints) {
+    WorkingDirectory(Disk disk, Path dataDirectory, CheckpointDirectories checkpoints) {
         this.disk = disk;
         this.parent = dataDirectory;
         this.root = dataDirectory.resolve(NAME);
@@ -116,7 +116,7 @@ public final class WorkingDirectory {
         }
         disk.syncDirectory(parent);
         Directories.deleteContents(disk, root);
-        Path published = parent.resolve(Checkpoints.NAME);
+        Path published = parent.resolve(CheckpointDirectories.NAME);
         apart = !disk.isSameVolume(root, disk.exists(published) ? published : parent);
         if (apart || !disk.list(root).isEmpty()) {
             tree = new FileTree(disk, root.resolve(SUBDIRECTORY));
@@ -190,9 +190,9 @@ public final class WorkingDirectory {
      */
     void fill(Checkpoint checkpoint, Predicate<String> neverChanges) throws IOException, StorageException {
         tree.createDirectories(checkpoint.list());
-        Set<String> copies = CopyList.read(checkpoint);
-        for (FileList.File file : checkpoint.list().files()) {
-            if (file.name().equals(CopyList.NAME)) {
+        Set<String> copies = CopiedFileList.read(checkpoint);
+        for (CheckpointFileList.File file : checkpoint.list().files()) {
+            if (file.name().equals(CopiedFileList.NAME)) {
                 continue;
             }
             if (copies.contains(file.name()) || !neverChanges.test(file.name())) {
@@ -208,7 +208,7 @@ public final class WorkingDirectory {
         }
     }
 
-    private void copy(Checkpoint checkpoint, FileList.File file) throws IOException, StorageException {
+    private void copy(Checkpoint checkpoint, CheckpointFileList.File file) throws IOException, StorageException {
         try (DiskFile copy = disk.open(tree.path(file.name()), Disk.Mode.CREATE_NEW)) {
             checkpoint.read(file, (piece, position) -> {
                 checkpoints.requireOpen();
@@ -218,14 +218,14 @@ public final class WorkingDirectory {
     }
 
     /** Fills the directory from a stream of the files' concatenated contents. */
-    void fill(FileList list, InputStream bytes) throws IOException {
+    void fill(CheckpointFileList list, InputStream bytes) throws IOException {
         tree.createDirectories(list);
-        try (Unpacker unpacker = new Unpacker(tree, list)) {
+        try (CheckpointFileExtractor unpacker = new CheckpointFileExtractor(tree, list)) {
             bytes.transferTo(unpacker);
             unpacker.finish();
         }
-        if (has(CopyList.NAME)) {
-            disk.delete(tree.path(CopyList.NAME));
+        if (has(CopiedFileList.NAME)) {
+            disk.delete(tree.path(CopiedFileList.NAME));
         }
     }
 

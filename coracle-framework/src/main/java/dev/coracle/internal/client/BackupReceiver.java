@@ -1,17 +1,17 @@
 package dev.coracle.internal.client;
 
-import static dev.coracle.internal.backup.FetchedData.await;
+import static dev.coracle.internal.backup.SnapshotDownloadStream.await;
 
-import dev.coracle.internal.backup.Backup;
-import dev.coracle.internal.backup.BackupHead;
+import dev.coracle.internal.backup.BackupHeader;
 import dev.coracle.internal.backup.BackupSender;
-import dev.coracle.internal.backup.FetchedData;
+import dev.coracle.internal.backup.GroupBackupFormat;
+import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -30,7 +30,7 @@ public final class BackupReceiver {
      *
      * @param group the name of the hosted group, or null if the member is not a host
      */
-    private record Session(MembersReply member, @Nullable String group, long number, BackupHead head) {}
+    private record Session(MembersReply member, @Nullable String group, long number, BackupHeader head) {}
 
     private BackupReceiver() {}
 
@@ -58,7 +58,7 @@ public final class BackupReceiver {
         Optional<Session> session = await(calls.run(
                 OperatorCalls.SNAPSHOT_TIMEOUT,
                 () -> calls.callWhileAlive(host.clusterId(), host.address(), CallKind.GROUP_BACKUP, request)
-                        .thenApply(Calls.decoding(
+                        .thenApply(RpcCalls.decoding(
                                 host.address(),
                                 reply -> reply.length == 0
                                         ? Optional.empty()
@@ -71,7 +71,7 @@ public final class BackupReceiver {
 
     private static void write(OperatorCalls calls, Session session, String kind, OutputStream out) throws IOException {
         try {
-            Backup.write(session.head.withKind(kind), dataOf(calls, session), entries -> {}, out);
+            GroupBackupFormat.write(session.head.withKind(kind), dataOf(calls, session), entries -> {}, out);
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
@@ -80,13 +80,13 @@ public final class BackupReceiver {
     private static CompletableFuture<Session> begin(OperatorCalls calls, MembersReply member) {
         byte[] request = request(null, BackupSender.BEGIN, OperatorCalls.SNAPSHOT_TIMEOUT);
         return calls.callWhileAlive(member.clusterId(), member.address(), CallKind.BACKUP, request)
-                .thenApply(Calls.decoding(member.address(), reply -> session(member, null, reply)));
+                .thenApply(RpcCalls.decoding(member.address(), reply -> session(member, null, reply)));
     }
 
     private static Session session(MembersReply member, @Nullable String group, byte[] reply)
             throws MalformedException {
         ByteReader in = new ByteReader(reply);
-        return new Session(member, group, in.int64("session"), BackupHead.decode(in.rest()));
+        return new Session(member, group, in.int64("session"), BackupHeader.decode(in.rest()));
     }
 
     private static byte[] request(@Nullable String group, long number, Duration timeout) {
@@ -98,7 +98,7 @@ public final class BackupReceiver {
         MembersReply member = session.member;
         byte[] request = request(session.group, session.number, PIECE_TIMEOUT);
         CallKind kind = session.group == null ? CallKind.BACKUP : CallKind.GROUP_BACKUP;
-        return new FetchedData(
+        return new SnapshotDownloadStream(
                 session.head.dataBytes(),
                 () -> await(calls.run(
                         PIECE_TIMEOUT,

@@ -2,12 +2,12 @@ package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
 import dev.coracle.World;
-import dev.coracle.internal.base.Kinds;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.directory.ClusterIds;
-import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.RawNode;
@@ -37,14 +37,14 @@ import org.slf4j.LoggerFactory;
  * which futures also complete.
  */
 public final class ClusterBinding {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /** The timeout of the first call, which includes starting the transport. */
     static final Duration FIRST_CALL_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
     private static final MemberList NO_MEMBERS =
-            new MemberList(RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN, false, Kinds.NONE, 0, 0, false);
+            new MemberList(RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN, false, ClusterKinds.NONE, 0, 0, false);
 
     /** The member list that an address returned, together with the ID of the cluster that was called. */
     record MembersReply(long clusterId, String address, MemberList list) {
@@ -76,7 +76,7 @@ public final class ClusterBinding {
     private volatile long id;
     private volatile MemberList members = NO_MEMBERS;
     private volatile boolean wrapsResults;
-    private volatile String hintedKind = Kinds.NONE;
+    private volatile String hintedKind = ClusterKinds.NONE;
     private String name;
     private long replyCount;
 
@@ -176,7 +176,7 @@ public final class ClusterBinding {
         if (!name.isEmpty() && !name.equals(found.name())) {
             return CompletableFuture.failedFuture(wrongName(address, found));
         }
-        return Calls.members(caller, found.id(), address, CALL_TIMEOUT)
+        return RpcCalls.members(caller, found.id(), address, CALL_TIMEOUT)
                 .thenApplyAsync(
                         list -> {
                             MembersReply reply = new MembersReply(found.id(), address, list);
@@ -218,7 +218,7 @@ public final class ClusterBinding {
 
     private CompletableFuture<MembersReply> askBound(String address) {
         long calledId = id;
-        return Calls.members(caller, calledId, address, CALL_TIMEOUT)
+        return RpcCalls.members(caller, calledId, address, CALL_TIMEOUT)
                 .thenApplyAsync(list -> requireOwn(new MembersReply(calledId, address, list)), worker::execute);
     }
 
@@ -270,7 +270,7 @@ public final class ClusterBinding {
                 candidates,
                 StaggeredCalls.STEP_NANOS,
                 address -> ClusterProbe.at(caller, address, CALL_TIMEOUT)
-                        .thenCompose(found -> Calls.members(caller, found.id(), address, CALL_TIMEOUT)
+                        .thenCompose(found -> RpcCalls.members(caller, found.id(), address, CALL_TIMEOUT)
                                 .thenComposeAsync(
                                         list -> {
                                             if (id == old && replyCount == repliesBefore && isSuccessor(found, list)) {

@@ -1,14 +1,14 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.base.Refusal;
+import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.membership.ReserveIdTask;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
@@ -25,7 +25,7 @@ final class ClusterProbe {
      * Requests the ID and name of the cluster at an address. The name may be empty if the member runs an older version.
      */
     static CompletableFuture<ClusterIdentity> at(Caller caller, String address, Duration timeout) {
-        return Calls.members(caller, 0, address, timeout)
+        return RpcCalls.members(caller, 0, address, timeout)
                 .thenCompose(list -> list.isFromOlderMember()
                         ? olderId(caller, address, timeout)
                                 .thenCompose(id -> olderName(caller, id, address, list, timeout)
@@ -38,12 +38,12 @@ final class ClusterProbe {
      * {@link CallKind#IDENTIFY}, this works with a certificate of any role.
      */
     private static CompletableFuture<Long> olderId(Caller caller, String address, Duration timeout) {
-        return Calls.members(caller, GUESSED_ID, address, timeout).handle((list, error) -> {
+        return RpcCalls.members(caller, GUESSED_ID, address, timeout).handle((list, error) -> {
             if (error == null) {
                 return GUESSED_ID;
             }
-            return Refusal.clusterIdIn(Calls.text(error))
-                    .orElseThrow(() -> new CompletionException(Calls.cause(error)));
+            return RefusalPhrase.clusterIdIn(RpcCalls.text(error))
+                    .orElseThrow(() -> new CompletionException(RpcCalls.cause(error)));
         });
     }
 
@@ -59,10 +59,10 @@ final class ClusterProbe {
         // Use a short timeout. The member's leader may be down, and a client that needs no cluster name should not be
         // delayed.
         byte[] request = TaskCodec.request(new ReserveIdTask("", address, 0), true, timeout.toNanos() / 5);
-        return Calls.send(caller, id, address, CallKind.JOIN_TICKET, request, timeout)
-                .thenApply(Calls.decoding(address, reply -> {
+        return RpcCalls.send(caller, id, address, CallKind.JOIN_TICKET, request, timeout)
+                .thenApply(RpcCalls.decoding(address, reply -> {
                     Failure refusal = TaskCodec.readFailure(new ByteReader(reply));
-                    return refusal == null ? "" : Refusal.clusterNameIn(refusal.text());
+                    return refusal == null ? "" : RefusalPhrase.clusterNameIn(refusal.text());
                 }))
                 .exceptionally(error -> "");
     }

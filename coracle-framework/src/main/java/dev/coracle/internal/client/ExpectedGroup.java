@@ -1,6 +1,6 @@
 package dev.coracle.internal.client;
 
-import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.base.ClusterKinds;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.rpc.GroupLocations;
 import org.jspecify.annotations.Nullable;
@@ -20,9 +20,9 @@ record ExpectedGroup(String name, String type, String kind, String set, int shar
             return "has the type \"" + traits.type() + "\", but this client asks for \"" + type
                     + "\". Use the hosts' GroupType";
         }
-        if (!Kinds.match(traits.kind(), kind)) {
-            return "runs " + Kinds.describe(traits.kind()) + ", but this client expects " + Kinds.describe(kind)
-                    + ". Use the hosts' GroupType";
+        if (!ClusterKinds.match(traits.kind(), kind)) {
+            return "runs " + ClusterKinds.describe(traits.kind()) + ", but this client expects "
+                    + ClusterKinds.describe(kind) + ". Use the hosts' GroupType";
         }
         return shards == 0 || shards == location.shards()
                 ? null

@@ -4,23 +4,23 @@ import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.Verification;
 import dev.coracle.effects.EffectsControl;
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
-import dev.coracle.internal.effects.leader.ControlClient;
-import dev.coracle.internal.membership.TransferTask;
-import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.effects.leader.EffectAdminClient;
+import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.GroupLocations;
-import dev.coracle.internal.rpc.Receiver;
-import dev.coracle.internal.verify.Verifier;
+import dev.coracle.internal.rpc.ReceiverIdCheck;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.verify.ClusterStateVerifier;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.io.IOException;
@@ -62,7 +62,7 @@ public final class GroupAdministration {
             return members().stream()
                     .filter(member -> ReplicaRow.hostOf(member.id()) == host)
                     .findFirst()
-                    .orElseThrow(() -> failure(Ids.nameOf(host) + " has no replica of \"" + row().name()
+                    .orElseThrow(() -> failure(MemberIds.nameOf(host) + " has no replica of \"" + row().name()
                             + "\"; the hosts that have one are "
                             + members().stream()
                                     .map(member -> ReplicaRow.hostOf(member.id()))
@@ -71,10 +71,10 @@ public final class GroupAdministration {
     }
 
     private final OperatorCalls calls;
-    private final GroupClients groups;
+    private final GroupRouteCache groups;
     private final Caller caller;
 
-    public GroupAdministration(OperatorCalls calls, GroupClients groups, Caller caller) {
+    public GroupAdministration(OperatorCalls calls, GroupRouteCache groups, Caller caller) {
         this.calls = calls;
         this.groups = groups;
         this.caller = caller;
@@ -87,15 +87,16 @@ public final class GroupAdministration {
                 group -> calls.snapshotOfReplica(group.row().clusterId(), group.on(host))
                         .exceptionally(error -> {
                             throw failure(
-                                    Calls.isOtherCluster(error)
-                                            ? "the replica of \"" + name + "\" on " + Ids.nameOf(host) + " does not run"
-                                            : Calls.text(error));
+                                    RpcCalls.isOtherCluster(error)
+                                            ? "the replica of \"" + name + "\" on " + MemberIds.nameOf(host)
+                                                    + " does not run"
+                                            : RpcCalls.text(error));
                         }));
     }
 
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> restart(String name, long host) {
-        byte[] request = Receiver.append(new ByteWriter().text(name), host);
+        byte[] request = ReceiverIdCheck.append(new ByteWriter().text(name), host);
         return run(
                 name,
                 OperatorCalls.SNAPSHOT_TIMEOUT,
@@ -106,10 +107,10 @@ public final class GroupAdministration {
                                 return null;
                             }
                             throw failure(
-                                    Calls.isUnknownKind(CallKind.RESTART_REPLICA, Calls.text(error))
-                                            ? Ids.nameOf(host)
+                                    RpcCalls.isUnknownKind(CallKind.RESTART_REPLICA, RpcCalls.text(error))
+                                            ? MemberIds.nameOf(host)
                                                     + " runs an older version of Coracle: restart its process instead"
-                                            : Calls.text(error));
+                                            : RpcCalls.text(error));
                         }));
     }
 
@@ -117,13 +118,13 @@ public final class GroupAdministration {
     public CompletableFuture<@Nullable Void> transferLeadership(String name, long host) {
         long deadlineNanos = innerDeadline(calls.timeout());
         return run(name, calls.timeout(), group -> {
-            PendingRequests requests = groups.forOperator(group.row());
-            CompletableFuture<Done> done = new CompletableFuture<>();
-            new Attempt<>(
+            PendingRequestTracker requests = groups.forOperator(group.row());
+            CompletableFuture<VoidResult> done = new CompletableFuture<>();
+            new RetryingRequest<>(
                             requests.route(),
-                            new TransferTask(group.on(host).id()),
+                            new TransferLeadershipTask(group.on(host).id()),
                             deadlineNanos,
-                            Replies.of(
+                            ReplyCallbacks.of(
                                     done::complete,
                                     failure -> done.completeExceptionally(requests.exception(new Failure(
                                             failure.kind(),
@@ -136,7 +137,7 @@ public final class GroupAdministration {
 
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> repair(String name, long host) {
-        byte[] request = Receiver.append(new PlacementClient(calls).timed(new ByteWriter().text(name)), host);
+        byte[] request = ReceiverIdCheck.append(new PlacementClient(calls).timed(new ByteWriter().text(name)), host);
         return run(name, calls.timeout(), group -> {
             String address = group.on(host).address();
             return PlacementClient.explained(
@@ -156,32 +157,32 @@ public final class GroupAdministration {
         if (timeout.compareTo(Duration.ZERO) <= 0) {
             throw new IllegalArgumentException("timeout: " + timeout + " must be greater than 0");
         }
-        Duration limit = Collections.min(List.of(timeout, PendingRequests.MAX_TIMEOUT));
+        Duration limit = Collections.min(List.of(timeout, PendingRequestTracker.MAX_TIMEOUT));
         long deadlineNanos = innerDeadline(limit);
         return run(name, limit, group -> {
-            PendingRequests requests = groups.forOperator(group.row());
+            PendingRequestTracker requests = groups.forOperator(group.row());
             CompletableFuture<Verification> result = new CompletableFuture<>();
-            new Verifier(requests, caller, null, group.row().clusterId(), deadlineNanos)
+            new ClusterStateVerifier(requests, caller, null, group.row().clusterId(), deadlineNanos)
                     .run(group.members(), completing(result, requests));
             return result.thenApply(found -> byHosts(found, group.row()));
         });
     }
 
     public EffectsControl effects(String name) {
-        return new ControlClient(
-                new ControlClient.Sender() {
+        return new EffectAdminClient(
+                new EffectAdminClient.Sender() {
                     @Override
                     public <A, T extends @Nullable Object> CompletableFuture<T> send(
                             LeaderTask<A> task, Function<A, T> result) {
                         long deadlineNanos = innerDeadline(calls.timeout());
                         return run(name, calls.timeout(), group -> {
-                            PendingRequests requests = groups.forOperator(group.row());
+                            PendingRequestTracker requests = groups.forOperator(group.row());
                             CompletableFuture<A> answer = new CompletableFuture<>();
-                            new Attempt<>(
+                            new RetryingRequest<>(
                                             requests.route(),
                                             task,
                                             deadlineNanos,
-                                            ControlClient.explaining(task, completing(answer, requests)))
+                                            EffectAdminClient.explaining(task, completing(answer, requests)))
                                     .begin();
                             return answer.thenApply(result);
                         });
@@ -195,15 +196,16 @@ public final class GroupAdministration {
      * the whole request times out.
      */
     private long innerDeadline(Duration limit) {
-        return groups.nanoTime() + Attempt.forwardedTimeout(limit.toNanos());
+        return groups.nanoTime() + RetryingRequest.forwardedTimeout(limit.toNanos());
     }
 
-    private static <T> Reply<T> completing(CompletableFuture<T> future, PendingRequests requests) {
-        return Replies.of(future::complete, failure -> future.completeExceptionally(requests.exception(failure)));
+    private static <T> Reply<T> completing(CompletableFuture<T> future, PendingRequestTracker requests) {
+        return ReplyCallbacks.of(
+                future::complete, failure -> future.completeExceptionally(requests.exception(failure)));
     }
 
     private static Verification byHosts(Verification found, GroupRow row) {
-        Map<Long, String> digests = Ids.byId();
+        Map<Long, String> digests = MemberIds.byId();
         found.digests().forEach((member, digest) -> digests.put(ReplicaRow.hostOf(member), digest));
         List<String> problems = found.problems().stream().map(row::namingHosts).toList();
         return new Verification(
@@ -221,7 +223,7 @@ public final class GroupAdministration {
                 () -> calls.find()
                         .thenCompose(hosts -> calls.callHost(
                                         hosts.clusterId(), hosts.address(), CallKind.LOCATE, request)
-                                .thenApply(Calls.decoding(hosts.address(), GroupLocations::decode))
+                                .thenApply(RpcCalls.decoding(hosts.address(), GroupLocations::decode))
                                 .handle((reply, error) -> {
                                     if (error != null) {
                                         throw new CompletionException(OperatorCalls.asIoException(error));

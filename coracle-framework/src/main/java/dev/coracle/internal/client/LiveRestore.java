@@ -5,26 +5,26 @@ import dev.coracle.StartException;
 import dev.coracle.StoreRevisions;
 import dev.coracle.World;
 import dev.coracle.effects.LastEvent;
-import dev.coracle.internal.backup.Backup;
-import dev.coracle.internal.backup.FetchedData;
-import dev.coracle.internal.backup.Refounding;
+import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.RestoreStep;
+import dev.coracle.internal.backup.RestoredGroupBootstrap;
 import dev.coracle.internal.backup.RestoredLog;
-import dev.coracle.internal.backup.SmallRevisions;
-import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.backup.SnapshotDownloadStream;
+import dev.coracle.internal.backup.StoreRevisionLimiter;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueCommand.Found;
-import dev.coracle.internal.catalogue.Declaration;
-import dev.coracle.internal.catalogue.Founding;
+import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.GroupRestorePlan;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
-import dev.coracle.internal.request.Attempt;
-import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.version.RequireVersionTask;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Bytes;
@@ -55,7 +55,7 @@ public final class LiveRestore {
     private static final int SKIP_BYTES = 64 << 10;
 
     private final OperatorCalls calls;
-    private final PendingRequests root;
+    private final PendingRequestTracker root;
     private final World world;
     private final MembersReply hosts;
 
@@ -63,28 +63,28 @@ public final class LiveRestore {
     private final Map<Long, List<Long>> keys = new TreeMap<>();
 
     private final List<LastEvent> lastEvents = new ArrayList<>();
-    private final ReplacedTerms terms;
-    private final ReplacedReplicas replaced;
+    private final RestoreTermChooser terms;
+    private final ReplacedReplicaWaiter replaced;
     private long renewedNanos;
 
     /** Prepares a restore by fetching the list of hosts. */
-    public LiveRestore(OperatorCalls calls, PendingRequests root, World world) throws IOException {
+    public LiveRestore(OperatorCalls calls, PendingRequestTracker root, World world) throws IOException {
         this.calls = calls;
         this.root = root;
         this.world = world;
         hosts = await(calls.run(calls.timeout(), calls::find));
-        terms = new ReplacedTerms(calls, hosts, world);
-        replaced = new ReplacedReplicas(calls, hosts);
+        terms = new RestoreTermChooser(calls, hosts, world);
+        replaced = new ReplacedReplicaWaiter(calls, hosts);
         renewedNanos = world.clock().nanoTime();
     }
 
     /** Returns the declaration of an existing group. For a shard, returns the declaration of its shard set. */
-    public Declaration declarationOf(String group) throws IOException {
+    public GroupDeclaration declarationOf(String group) throws IOException {
         GroupLocations.Location found = replaced.locate(List.of(group)).stream()
                 .findFirst()
                 .orElseThrow(() -> new IOException("there is no group \"" + group
                         + "\"; the name of a shard ends with its number, as in carts/0"));
-        return new Declaration(
+        return new GroupDeclaration(
                 GroupNames.setOf(group), found.shards(), found.row().traits(), 0);
     }
 
@@ -106,22 +106,22 @@ public final class LiveRestore {
         if (!(CatalogueCommand.CODEC.decode(reply) instanceof Found plan)) {
             throw new IOException(hosts.address() + " has answered without a plan");
         }
-        Version required = Version.NONE;
+        CompatibilityVersion required = CompatibilityVersion.NONE;
         try {
-            SmallRevisions.requireStore(revisions, plan.declarations());
+            StoreRevisionLimiter.requireStore(revisions, plan.declarations());
             terms.ask();
-            Iterator<Founding> foundings = plan.foundings().iterator();
+            Iterator<GroupRestorePlan> foundings = plan.foundings().iterator();
             Iterator<Boolean> each = wanted.iterator();
             while (foundings.hasNext()) {
                 if (each.next()) {
                     required = required.max(
-                            send(new Backup.Reader(backups), foundings.next(), plan, publishes, revisions));
+                            send(new GroupBackupFormat.Reader(backups), foundings.next(), plan, publishes, revisions));
                 } else {
                     skip(backups);
                 }
             }
             requireEnd(backups, each);
-            if (required.level() > Version.PLACEMENT.level()) {
+            if (required.level() > CompatibilityVersion.PLACEMENT.level()) {
                 // Require the backup's format level of all hosts, since any of them may get a replica. The catalogue
                 // command alone requires only its own level.
                 await(root.sendVoid(RequireVersionTask.ofOperator(required.level(), 0))
@@ -147,7 +147,7 @@ public final class LiveRestore {
                         .int64(leftNanos()));
         lastEvents.forEach(listener);
         replaced.awaitStops();
-        for (Founding founding : plan.foundings()) {
+        for (GroupRestorePlan founding : plan.foundings()) {
             try {
                 call(
                         founding.host(),
@@ -158,14 +158,14 @@ public final class LiveRestore {
             } catch (IOException e) {
                 throw new IOException(
                         "the restore has taken effect, but \"" + founding.group() + "\" does not run on "
-                                + Ids.nameOf(founding.host()) + ": " + e.getMessage(),
+                                + MemberIds.nameOf(founding.host()) + ": " + e.getMessage(),
                         e);
             }
         }
     }
 
     private void skip(InputStream backups) throws IOException, StorageException {
-        Backup.Reader reader = new Backup.Reader(backups);
+        GroupBackupFormat.Reader reader = new GroupBackupFormat.Reader(backups);
         InputStream data = reader.data();
         while (data.skip(SKIP_BYTES) > 0) {
             renewIfDue();
@@ -191,15 +191,19 @@ public final class LiveRestore {
     }
 
     /** Uploads one group's restored snapshot and log to its host, and returns the version that the group requires. */
-    private Version send(
-            Backup.Reader reader, Founding founding, Found plan, boolean publishes, StoreRevisions revisions)
+    private CompatibilityVersion send(
+            GroupBackupFormat.Reader reader,
+            GroupRestorePlan founding,
+            Found plan,
+            boolean publishes,
+            StoreRevisions revisions)
             throws IOException, StartException, StorageException {
         GroupTraits traits = plan.declarations().stream()
                 .filter(declared -> declared.name().equals(GroupNames.setOf(founding.group())))
                 .findFirst()
                 .orElseThrow()
                 .traits();
-        SeedSender sender = new SeedSender(founding, request -> {
+        RestoredLogSender sender = new RestoredLogSender(founding, request -> {
             renewIfDue();
             call(founding.host(), request);
             List<Long> begun = keys.computeIfAbsent(founding.host(), host -> new ArrayList<>());
@@ -207,11 +211,12 @@ public final class LiveRestore {
                 begun.add(founding.seed().key());
             }
         });
-        SmallRevisions small = SmallRevisions.ifWanted(revisions, traits);
-        Refounding group = new Refounding(founding.memberId(), small == null ? sender : small.beforeEntries(sender));
+        StoreRevisionLimiter small = StoreRevisionLimiter.ifWanted(revisions, traits);
+        RestoredGroupBootstrap group =
+                new RestoredGroupBootstrap(founding.memberId(), small == null ? sender : small.beforeEntries(sender));
         RestoredLog restored =
                 group.fill(reader, founding.group(), traits, small == null ? sender : small.beforeSnapshot(sender));
-        if (restored.required().level() > Version.LEVEL) {
+        if (restored.required().level() > CompatibilityVersion.LEVEL) {
             throw new IOException(
                     "\"" + founding.group() + "\" needs " + restored.required() + ": use a newer Coracle");
         }
@@ -220,7 +225,7 @@ public final class LiveRestore {
                 restored.last(),
                 Math.max(terms.above(founding), reader.head().timeMillis()),
                 Bytes.EMPTY,
-                Version.ofHosts(traits.onDisk()));
+                CompatibilityVersion.ofHosts(traits.onDisk()));
         if (small != null) {
             sender.accept(small.entryAfter(last, founding.clusterId(), world.timeMillis()));
         } else if (publishes) {
@@ -229,7 +234,7 @@ public final class LiveRestore {
         sender.end();
         restored.lastEventOf(
                         founding.group(),
-                        plan.foundings().stream().map(Founding::group).toList())
+                        plan.foundings().stream().map(GroupRestorePlan::group).toList())
                 .ifPresent(lastEvents::add);
         return restored.required();
     }
@@ -258,7 +263,7 @@ public final class LiveRestore {
     }
 
     private long leftNanos() {
-        return Attempt.forwardedTimeout(calls.timeout().toNanos());
+        return RetryingRequest.forwardedTimeout(calls.timeout().toNanos());
     }
 
     /**
@@ -271,7 +276,8 @@ public final class LiveRestore {
                         .filter(member -> member.id() == host)
                         .map(Member::address)
                         .findFirst()
-                        .orElseThrow(() -> new IOException(Ids.nameOf(host) + " has joined meanwhile; try again"));
+                        .orElseThrow(
+                                () -> new IOException(MemberIds.nameOf(host) + " has joined meanwhile; try again"));
         return await(calls.run(
                 OperatorCalls.SNAPSHOT_TIMEOUT,
                 () -> PlacementClient.explained(
@@ -287,6 +293,6 @@ public final class LiveRestore {
             Thread.currentThread().interrupt();
             throw new IOException("the thread was interrupted", e);
         }
-        return FetchedData.await(answer);
+        return SnapshotDownloadStream.await(answer);
     }
 }

@@ -8,30 +8,30 @@ import dev.coracle.RaftException;
 import dev.coracle.StopCheck;
 import dev.coracle.Verification;
 import dev.coracle.World;
-import dev.coracle.internal.backup.FetchedData;
-import dev.coracle.internal.backup.LastBackup;
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.HostAndPort;
-import dev.coracle.internal.base.Kinds;
-import dev.coracle.internal.base.Logging;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.backup.LastBackupTracker;
+import dev.coracle.internal.backup.SnapshotDownloadStream;
+import dev.coracle.internal.base.AddressValidator;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
-import dev.coracle.internal.future.Promise;
-import dev.coracle.internal.request.Attempt;
-import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.future.RequestPromise;
+import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestOrigin;
+import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
-import dev.coracle.internal.rpc.HangingPins;
-import dev.coracle.internal.rpc.Receiver;
+import dev.coracle.internal.rpc.HangingPinDetector;
+import dev.coracle.internal.rpc.ReceiverIdCheck;
+import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.SafeStopEvaluator;
 import dev.coracle.internal.status.StatusCall;
-import dev.coracle.internal.status.StopSurvey;
-import dev.coracle.internal.verify.Verifier;
+import dev.coracle.internal.verify.ClusterStateVerifier;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallException;
@@ -60,7 +60,7 @@ import org.slf4j.LoggerFactory;
 public final class OperatorCalls {
     static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
 
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private static final int MAX_PENDING = 1024;
 
@@ -88,7 +88,7 @@ public final class OperatorCalls {
      * The pending requests, by number. The thread that removes a promise must complete it. Timers refer to requests
      * only by number, so that they do not keep results in memory.
      */
-    private final ConcurrentSkipListMap<Long, Promise<?>> pending = new ConcurrentSkipListMap<>();
+    private final ConcurrentSkipListMap<Long, RequestPromise<?>> pending = new ConcurrentSkipListMap<>();
 
     private volatile boolean closed;
 
@@ -117,8 +117,8 @@ public final class OperatorCalls {
         return run(
                 timeout,
                 () -> find().thenCompose(found -> reports(found)
-                        .thenCompose(reports -> found.list().kind().equals(Kinds.HOST)
-                                ? StopSurvey.ofHost(
+                        .thenCompose(reports -> found.list().kind().equals(ClusterKinds.HOST)
+                                ? SafeStopEvaluator.ofHost(
                                         id,
                                         reports,
                                         host -> HostStatusCall.ask(
@@ -127,7 +127,7 @@ public final class OperatorCalls {
                                                 host.id(),
                                                 host.address(),
                                                 timeout.dividedBy(3)))
-                                : CompletableFuture.completedFuture(StopSurvey.ofMember(id, reports)))));
+                                : CompletableFuture.completedFuture(SafeStopEvaluator.ofMember(id, reports)))));
     }
 
     /**
@@ -144,13 +144,13 @@ public final class OperatorCalls {
     }
 
     private static Throwable roleFailure(Throwable error) {
-        return Calls.is(CallException.Kind.REFUSED, error)
+        return RpcCalls.is(CallException.Kind.REFUSED, error)
                 ? new RaftException(
                         RaftException.Kind.REFUSED,
                         RaftException.Certainty.NOT_DONE,
                         null,
-                        "a member has refused to confirm the role coracle:administrator: " + Calls.text(error),
-                        Calls.cause(error))
+                        "a member has refused to confirm the role coracle:administrator: " + RpcCalls.text(error),
+                        RpcCalls.cause(error))
                 : error;
     }
 
@@ -170,13 +170,13 @@ public final class OperatorCalls {
     }
 
     public CompletableFuture<HostStatus> hostStatus(String address) {
-        HostAndPort.require("address", address, 1);
+        AddressValidator.require("address", address, 1);
         return run(timeout, () -> find().thenCompose(found -> askHost(found.clusterId(), address)));
     }
 
     CompletableFuture<HostStatus> askHost(long clusterId, String address) {
         return callHost(clusterId, address, CallKind.HOST_STATUS, new byte[0])
-                .thenApply(Calls.decoding(address, HostStatusCall::decode))
+                .thenApply(RpcCalls.decoding(address, HostStatusCall::decode))
                 .thenApply(HostStatusCall.Content::status)
                 .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
     }
@@ -186,35 +186,35 @@ public final class OperatorCalls {
      * a voter and therefore has a replica of each group that runs on every host.
      */
     public CompletableFuture<Integer> balanceLeaders() {
-        byte[] request = ByteWriter.bytesOf(Attempt.forwardedTimeout(timeout.toNanos()));
+        byte[] request = ByteWriter.bytesOf(RetryingRequest.forwardedTimeout(timeout.toNanos()));
         return run(
                 timeout,
                 () -> find().thenCompose(found -> {
                     String address = found.knowsLeader() ? found.list().leaderAddress() : found.address();
                     return callHost(found.clusterId(), address, CallKind.BALANCE_LEADERS, request)
-                            .thenApply(Calls.decoding(address, reply -> new ByteReader(reply).int32("moved")))
+                            .thenApply(RpcCalls.decoding(address, reply -> new ByteReader(reply).int32("moved")))
                             .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
                 }));
     }
 
     static IOException asIoException(Throwable error) {
-        return Calls.cause(error) instanceof IOException io
+        return RpcCalls.cause(error) instanceof IOException io
                 ? io
-                : new IOException(Calls.text(error), Calls.cause(error));
+                : new IOException(RpcCalls.text(error), RpcCalls.cause(error));
     }
 
-    public CompletableFuture<Verification> verify(PendingRequests requests, Duration limit) {
+    public CompletableFuture<Verification> verify(PendingRequestTracker requests, Duration limit) {
         long nowNanos = requests.route().nanoTime();
         long limitNanos = requests.deadline(limit) - nowNanos;
         // Use an earlier deadline, so that slow members are reported as such before the whole request times out.
-        long deadlineNanos = nowNanos + Attempt.forwardedTimeout(limitNanos);
+        long deadlineNanos = nowNanos + RetryingRequest.forwardedTimeout(limitNanos);
         return run(
                 Duration.ofNanos(limitNanos),
                 () -> find().thenCompose(found -> {
                     CompletableFuture<Verification> result = new CompletableFuture<>();
-                    Reply<Verification> reply = Replies.of(
+                    Reply<Verification> reply = ReplyCallbacks.of(
                             result::complete, failure -> result.completeExceptionally(requests.exception(failure)));
-                    new Verifier(requests, caller, null, found.clusterId(), deadlineNanos)
+                    new ClusterStateVerifier(requests, caller, null, found.clusterId(), deadlineNanos)
                             .run(found.list().members(), reply);
                     return result;
                 }));
@@ -222,7 +222,7 @@ public final class OperatorCalls {
 
     public CompletableFuture<Long> snapshot(Member member) {
         String address = member.address();
-        HostAndPort.require("address", address, 1);
+        AddressValidator.require("address", address, 1);
         return run(
                 SNAPSHOT_TIMEOUT,
                 () -> find()
@@ -253,9 +253,9 @@ public final class OperatorCalls {
     }
 
     private CompletableFuture<SnapshotReply> takeSnapshot(long clusterId, long id, String address) {
-        byte[] request = Receiver.append(new ByteWriter().int64(SNAPSHOT_TIMEOUT.toNanos()), id);
+        byte[] request = ReceiverIdCheck.append(new ByteWriter().int64(SNAPSHOT_TIMEOUT.toNanos()), id);
         return callWhileAlive(clusterId, address, CallKind.SNAPSHOT, request)
-                .thenApply(Calls.decoding(address, SnapshotReply::decode));
+                .thenApply(RpcCalls.decoding(address, SnapshotReply::decode));
     }
 
     /**
@@ -270,7 +270,8 @@ public final class OperatorCalls {
             if (first.index >= commit) {
                 return CompletableFuture.completedFuture(first);
             }
-            byte[] request = Calls.awaitAppliedRequest(id, commit, Attempt.forwardedTimeout(timeout.toNanos()));
+            byte[] request =
+                    RpcCalls.awaitAppliedRequest(id, commit, RetryingRequest.forwardedTimeout(timeout.toNanos()));
             return call(clusterId, address, CallKind.AWAIT_APPLIED, request, timeout)
                     .thenCompose(applied -> takeSnapshot(clusterId, id, address))
                     // If the index is still too low, that snapshot was already in progress. The next one is certain to
@@ -315,11 +316,12 @@ public final class OperatorCalls {
     }
 
     private CompletableFuture<MembersReply> requireNoHangingPin(MembersReply found) {
-        return new HangingPins(caller, found.clusterId(), worker::schedule, timeout.toNanos() / 2)
+        return new HangingPinDetector(caller, found.clusterId(), worker::schedule, timeout.toNanos() / 2)
                 .find(found.list().members())
                 .thenComposeAsync(
                         hanging -> hanging.isPresent()
-                                ? CompletableFuture.failedFuture(new IOException(HangingPins.describe(hanging.get())))
+                                ? CompletableFuture.failedFuture(
+                                        new IOException(HangingPinDetector.describe(hanging.get())))
                                 : CompletableFuture.completedFuture(found),
                         worker::execute);
     }
@@ -332,7 +334,7 @@ public final class OperatorCalls {
                                     + " snapshot. No other member is asked, because that may do the same to it. See that"
                                     + " member's log; if the snapshot was not the cause, try again";
                     LOG.warn("{}", text);
-                    throw new CompletionException(new IOException(text, Calls.cause(error)));
+                    throw new CompletionException(new IOException(text, RpcCalls.cause(error)));
                 }))
                 .toArray(CompletableFuture[]::new));
     }
@@ -342,9 +344,10 @@ public final class OperatorCalls {
      */
     private CompletableFuture<byte[]> probeStateMachine(MembersReply member) {
         Duration limit = timeout.dividedBy(2);
-        byte[] request = Calls.awaitAppliedRequest(RawNode.NONE, 0, Attempt.forwardedTimeout(limit.toNanos()));
+        byte[] request =
+                RpcCalls.awaitAppliedRequest(RawNode.NONE, 0, RetryingRequest.forwardedTimeout(limit.toNanos()));
         return call(member.clusterId(), member.address(), CallKind.AWAIT_APPLIED, request, limit)
-                .exceptionallyCompose(error -> Calls.is(CallException.Kind.OVERLOADED, error)
+                .exceptionallyCompose(error -> RpcCalls.is(CallException.Kind.OVERLOADED, error)
                         ? CompletableFuture.completedFuture(new byte[0])
                         : CompletableFuture.failedFuture(error));
     }
@@ -369,11 +372,11 @@ public final class OperatorCalls {
      * thread.
      */
     void recordBackup(String source, OutputStream out) throws IOException {
-        if (!LastBackup.flush(out)) {
+        if (!LastBackupTracker.flush(out)) {
             return;
         }
         try {
-            FetchedData.await(run(
+            SnapshotDownloadStream.await(run(
                     timeout,
                     () -> StaggeredCalls.first(
                             worker,
@@ -382,7 +385,11 @@ public final class OperatorCalls {
                                     .toList(),
                             timeout.toNanos() / 3,
                             address -> call(
-                                    cluster.id(), address, CallKind.LAST_BACKUP, LastBackup.completion(), timeout))));
+                                    cluster.id(),
+                                    address,
+                                    CallKind.LAST_BACKUP,
+                                    LastBackupTracker.completion(),
+                                    timeout))));
         } catch (IOException e) {
             // The backup is still valid, and members of older versions do not record backup times.
             LOG.debug("no member has recorded the time of the backup: {}", e.getMessage());
@@ -413,16 +420,16 @@ public final class OperatorCalls {
 
     /** Returns whether any call of a failed search failed with the given kind of error. */
     private static boolean failedWith(CallException.Kind kind, Throwable error) {
-        return Calls.cause(error) instanceof ClientSearch.NoReplyException search && search.includes(kind);
+        return RpcCalls.cause(error) instanceof ClientLeaderSearch.NoReplyException search && search.includes(kind);
     }
 
     private CompletableFuture<MembersReply> search() {
-        return ClientSearch.begin(cluster, worker, ClientSearch.Goal.MEMBER, List.of())
+        return ClientLeaderSearch.begin(cluster, worker, ClientLeaderSearch.Goal.MEMBER, List.of())
                 .result();
     }
 
     CompletableFuture<byte[]> call(long clusterId, String address, CallKind kind, byte[] request, Duration limit) {
-        return Calls.send(caller, clusterId, address, kind, request, limit);
+        return RpcCalls.send(caller, clusterId, address, kind, request, limit);
     }
 
     /**
@@ -432,11 +439,11 @@ public final class OperatorCalls {
     CompletableFuture<byte[]> callHost(long clusterId, String address, CallKind kind, byte[] request) {
         return call(clusterId, address, kind, request, timeout)
                 .exceptionallyCompose(error -> CompletableFuture.failedFuture(
-                        Calls.isUnknownKind(kind, Calls.text(error))
+                        RpcCalls.isUnknownKind(kind, RpcCalls.text(error))
                                 ? new IOException(
                                         address
                                                 + ": a single member listens there, not a RaftHost. Use a ClusterClient",
-                                        Calls.cause(error))
+                                        RpcCalls.cause(error))
                                 : error));
     }
 
@@ -455,12 +462,12 @@ public final class OperatorCalls {
                     if (result.isDone()) {
                         return;
                     }
-                    var unused = Calls.members(caller, clusterId, address, timeout)
+                    var unused = RpcCalls.members(caller, clusterId, address, timeout)
                             .whenComplete((list, error) -> {
                                 if (error != null
-                                        && (Calls.is(CallException.Kind.DEADLINE, error)
-                                                || Calls.is(CallException.Kind.UNREACHABLE, error)
-                                                || Calls.isOtherCluster(error))) {
+                                        && (RpcCalls.is(CallException.Kind.DEADLINE, error)
+                                                || RpcCalls.is(CallException.Kind.UNREACHABLE, error)
+                                                || RpcCalls.isOtherCluster(error))) {
                                     result.completeExceptionally(error);
                                 } else {
                                     watch(clusterId, address, result);
@@ -471,10 +478,10 @@ public final class OperatorCalls {
     }
 
     /** Returns a future that completes after the given delay. */
-    CompletableFuture<Done> pause(long nanos) {
+    CompletableFuture<VoidResult> pause(long nanos) {
         return run(timeout.plusNanos(nanos), () -> {
-            CompletableFuture<Done> over = new CompletableFuture<>();
-            worker.schedule(() -> over.complete(Done.DONE), nanos);
+            CompletableFuture<VoidResult> over = new CompletableFuture<>();
+            worker.schedule(() -> over.complete(VoidResult.DONE), nanos);
             return over;
         });
     }
@@ -497,7 +504,7 @@ public final class OperatorCalls {
      * application.
      */
     <T> CompletableFuture<T> run(Duration limit, Supplier<CompletableFuture<T>> request) {
-        Promise<T> promise = origin.newPromise();
+        RequestPromise<T> promise = origin.newPromise();
         long number = numbers.incrementAndGet();
         pending.put(number, promise);
         if (closed) {
@@ -510,7 +517,7 @@ public final class OperatorCalls {
                     .thenComposeAsync(Supplier::get, worker::execute)
                     .whenComplete((value, error) -> {
                         if (error != null) {
-                            fail(number, Calls.cause(error));
+                            fail(number, RpcCalls.cause(error));
                         } else if (pending.remove(number) != null) {
                             promise.answer(value);
                         }
@@ -520,7 +527,7 @@ public final class OperatorCalls {
     }
 
     private void fail(long number, Throwable error) {
-        Promise<?> promise = pending.remove(number);
+        RequestPromise<?> promise = pending.remove(number);
         if (promise != null) {
             promise.fail(error);
         }

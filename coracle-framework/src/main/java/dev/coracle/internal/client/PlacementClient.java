@@ -7,11 +7,11 @@ import dev.coracle.effects.GapReport;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.client.ClusterBinding.MembersReply;
-import dev.coracle.internal.effects.leader.ReportCodec;
+import dev.coracle.internal.effects.leader.EffectReportCodec;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
-import dev.coracle.internal.rpc.RecoveryCall;
-import dev.coracle.internal.status.PlacementCall;
+import dev.coracle.internal.rpc.RecoverGroupResponse;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.status.PlacementStatusCodec;
 import dev.coracle.node.text.Phrase;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record PlacementClient(OperatorCalls calls) {
     public CompletableFuture<PlacementStatus> status() {
-        return call(CallKind.PLACEMENT, new ByteWriter(), PlacementCall::decode);
+        return call(CallKind.PLACEMENT, new ByteWriter(), PlacementStatusCodec::decode);
     }
 
     public CompletableFuture<@Nullable Void> move(String group, long from, long to) {
@@ -49,15 +49,18 @@ public record PlacementClient(OperatorCalls calls) {
         return call(
                 CallKind.DELETE_GROUP,
                 timed(new ByteWriter().text(group)),
-                reply -> ReportCodec.decodeDeletion(group, reply));
+                reply -> EffectReportCodec.decodeDeletion(group, reply));
     }
 
     public CompletableFuture<GapReport> gaps(boolean accepts) {
-        return call(CallKind.GAPS, timed(new ByteWriter().bool(accepts)), ReportCodec::decodeGaps);
+        return call(CallKind.GAPS, timed(new ByteWriter().bool(accepts)), EffectReportCodec::decodeGaps);
     }
 
     public CompletableFuture<GroupRecovery> recover(String group, boolean dryRun, Consumer<LastEvent> listener) {
-        return call(CallKind.RECOVER_GROUP, timed(new ByteWriter().text(group).bool(dryRun)), RecoveryCall::decode)
+        return call(
+                        CallKind.RECOVER_GROUP,
+                        timed(new ByteWriter().text(group).bool(dryRun)),
+                        RecoverGroupResponse::decode)
                 .thenApply(reply -> {
                     reply.lastEvent().ifPresent(listener);
                     return reply.plan();
@@ -77,7 +80,7 @@ public record PlacementClient(OperatorCalls calls) {
         return call(kind, request, reply -> null);
     }
 
-    private <T> CompletableFuture<T> call(CallKind kind, ByteWriter request, Calls.Decoder<T> decoder) {
+    private <T> CompletableFuture<T> call(CallKind kind, ByteWriter request, RpcCalls.Decoder<T> decoder) {
         return calls.run(
                 calls.timeout(),
                 () -> calls.find()
@@ -91,7 +94,7 @@ public record PlacementClient(OperatorCalls calls) {
                                                 kind,
                                                 request.toByteArray(),
                                                 calls.timeout())
-                                        .thenApply(Calls.decoding(host.address(), decoder)))));
+                                        .thenApply(RpcCalls.decoding(host.address(), decoder)))));
     }
 
     /**
@@ -100,7 +103,7 @@ public record PlacementClient(OperatorCalls calls) {
      */
     static <T> CompletableFuture<T> explained(CallKind kind, String address, CompletableFuture<T> call) {
         return call.exceptionallyCompose(error -> CompletableFuture.failedFuture(
-                Calls.isUnknownKind(kind, Calls.text(error))
+                RpcCalls.isUnknownKind(kind, RpcCalls.text(error))
                         ? new IOException(address + " " + Phrase.OLDER_HOST.words()
                                 + (kind == CallKind.GAPS
                                         ? ", which finds a gap only with its next message"

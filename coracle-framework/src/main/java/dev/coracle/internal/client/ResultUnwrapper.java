@@ -1,7 +1,7 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.records.Results;
+import dev.coracle.internal.records.LenientResultDecoder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * use it.
  */
 public final class ResultUnwrapper<R extends @Nullable Object>
-        implements Codec.LenientForResults<R>, Results.Delegating {
+        implements Codec.LenientForResults<R>, LenientResultDecoder.Delegating {
     private final Codec<R> plain;
     private final Codec<R> wrapped;
     private final ClusterBinding cluster;
@@ -41,7 +41,7 @@ public final class ResultUnwrapper<R extends @Nullable Object>
 
     @Override
     public R decodeResult(byte[] bytes) {
-        return Results.decode(current(), bytes);
+        return LenientResultDecoder.decode(current(), bytes);
     }
 
     @Override

@@ -1,10 +1,10 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.base.Kinds;
-import dev.coracle.internal.base.Refusal;
-import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.rpc.RpcCalls;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -36,8 +36,8 @@ public final class StoreCaller implements Caller {
      * @param callers opens a caller for a given kind of cluster
      */
     public StoreCaller(Function<String, Caller> callers) {
-        members = callers.apply(Kinds.STORE);
-        newHostCaller = () -> callers.apply(Kinds.HOST);
+        members = callers.apply(ClusterKinds.STORE);
+        newHostCaller = () -> callers.apply(ClusterKinds.HOST);
     }
 
     /** Sets the cluster binding that determines whether calls go to standalone members or to hosts. */
@@ -65,11 +65,12 @@ public final class StoreCaller implements Caller {
         ClusterBinding binding = cluster;
         MemberList known = binding == null ? null : binding.members();
         if (known != null && !known.members().isEmpty()) {
-            return call.apply(known.kind().equals(Kinds.HOST) ? hosts() : members);
+            return call.apply(known.kind().equals(ClusterKinds.HOST) ? hosts() : members);
         }
         return call.apply(members)
-                .exceptionallyCompose(error -> Calls.isOtherCluster(error)
-                                && Refusal.OTHER_KIND.isIn(Calls.text(error), Kinds.describe(Kinds.HOST))
+                .exceptionallyCompose(error -> RpcCalls.isOtherCluster(error)
+                                && RefusalPhrase.OTHER_KIND.isIn(
+                                        RpcCalls.text(error), ClusterKinds.describe(ClusterKinds.HOST))
                         ? call.apply(hosts())
                         : CompletableFuture.failedFuture(error));
     }

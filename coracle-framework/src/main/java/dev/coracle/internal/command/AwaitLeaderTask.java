@@ -1,8 +1,8 @@
 package dev.coracle.internal.command;
 
-import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.VoidTask;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
@@ -31,7 +31,7 @@ public record AwaitLeaderTask() implements VoidTask {
     public void write(ByteWriter out) {}
 
     @Override
-    public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
-        local.withMembership(deadlineNanos, reply, members -> reply.done(Done.DONE));
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
+        local.withMembership(deadlineNanos, reply, members -> reply.done(VoidResult.DONE));
     }
 }

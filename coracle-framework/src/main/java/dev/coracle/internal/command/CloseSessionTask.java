@@ -1,15 +1,15 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.SessionId;
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.VoidTask;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.node.Reply;
 
 /** Closes a client's session. */
@@ -41,11 +41,11 @@ public record CloseSessionTask(SessionId session) implements VoidTask {
     }
 
     @Override
-    public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         if (local.refusesSessions(reply)) {
             return;
         }
-        byte[] command = new Envelope.CloseSession(session).encode();
-        local.node().propose(command, deadlineNanos, Replies.withoutResult(reply));
+        byte[] command = new EntryEnvelope.CloseSession(session).encode();
+        local.node().propose(command, deadlineNanos, ReplyCallbacks.withoutResult(reply));
     }
 }

@@ -7,19 +7,19 @@ import dev.coracle.RequestObserver;
 import dev.coracle.SessionId;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.effects.state.EffectEntry;
-import dev.coracle.internal.future.Promise;
-import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.future.RequestPromise;
+import dev.coracle.internal.request.LeaderRoute;
 import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.request.PendingRequests;
-import dev.coracle.internal.request.Route;
+import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.request.SessionReply;
-import dev.coracle.internal.settings.Needs;
-import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.state.ClientSessionTable;
+import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.LogFormat;
-import dev.coracle.internal.state.NativeFormat;
-import dev.coracle.internal.state.Sessions;
+import dev.coracle.internal.state.NativeLogFormat;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Encodes and checks the application's commands and queries, and sends them to the leader. Thread-safe. */
 public final class CommandSender<C, R extends @Nullable Object> {
-    private static final Failure WINDOW_FULL = Replies.failure(
+    private static final Failure WINDOW_FULL = ReplyCallbacks.failure(
             Failure.Kind.OVERLOADED,
-            "the session's window is full: its oldest pending command is " + Sessions.WINDOW
+            "the session's window is full: its oldest pending command is " + ClientSessionTable.WINDOW
                     + " sequence numbers behind");
 
     /**
@@ -52,17 +52,17 @@ public final class CommandSender<C, R extends @Nullable Object> {
             Codec<C> commands,
             Codec<R> results,
             Consumer<? super C> check,
-            Function<C, Needs> needs,
+            Function<C, CommandRequirements> needs,
             LogFormat format,
             Supplier<Long> nonces,
             int maxEntryBytes,
             Function<String, String> name) {}
 
     private final Options<C, R> options;
-    private final PendingRequests requests;
+    private final PendingRequestTracker requests;
     private final VersionGate gate;
 
-    public CommandSender(Options<C, R> options, PendingRequests requests, VersionGate gate) {
+    public CommandSender(Options<C, R> options, PendingRequestTracker requests, VersionGate gate) {
         this.options = options;
         this.requests = requests;
         this.gate = gate;
@@ -87,26 +87,29 @@ public final class CommandSender<C, R extends @Nullable Object> {
      * callback executor, and must not block.
      */
     public void proposeOwn(C command, Reply<R> reply) {
-        Needs needed = options.needs.apply(command);
+        CommandRequirements needed = options.needs.apply(command);
         byte[] data = options.format.wrap(options.commands.encode(command));
         long deadlineNanos = requests.deadline(timeout());
         gate.pass(
                 needed.version(),
                 deadlineNanos,
                 reply,
-                new Attempt<>(requests.route(), new ProposeTask<>(data, needed, options.results), deadlineNanos, reply)
-                        ::begin);
+                new RetryingRequest<>(
+                                requests.route(),
+                                new ProposeTask<>(data, needed, options.results),
+                                deadlineNanos,
+                                reply)::begin);
     }
 
     /** Encodes and validates a command, then sends its task to the leader. */
     private <T extends @Nullable Object> CompletableFuture<T> send(
-            C command, Duration timeout, BiFunction<byte[], Needs, LeaderTask<T>> task) {
+            C command, Duration timeout, BiFunction<byte[], CommandRequirements, LeaderTask<T>> task) {
         byte[] bytes = options.format.commandCodec(options.commands).encode(command);
         Failure refusal = refusal(command, bytes);
         if (refusal != null) {
             return requests.failed(RequestObserver.Kind.COMMAND, requests.exception(refusal));
         }
-        Needs needed = options.needs.apply(command);
+        CommandRequirements needed = options.needs.apply(command);
         return send(task.apply(options.format.wrap(bytes), needed), needed, bytes.length, timeout);
     }
 
@@ -115,33 +118,34 @@ public final class CommandSender<C, R extends @Nullable Object> {
         byte[] key = once.key().getBytes(StandardCharsets.UTF_8);
         byte[] bytes = options.format.commandCodec(options.commands).encode(command);
         Failure refusal = refusal(command, bytes);
-        if (refusal == null && !(options.format instanceof NativeFormat)) {
-            refusal = Replies.refused("key: a cluster of raft-rs's dialect has none; propose the command without it");
+        if (refusal == null && !(options.format instanceof NativeLogFormat)) {
+            refusal = ReplyCallbacks.refused(
+                    "key: a cluster of raft-rs's dialect has none; propose the command without it");
         } else if (refusal == null && bytes.length + key.length > Math.max(options.maxEntryBytes, Once.MAX_BYTES * 2)) {
             refusal = tooLarge("command and key", bytes.length + key.length);
         }
         if (refusal != null) {
             return requests.failed(RequestObserver.Kind.COMMAND, requests.exception(refusal));
         }
-        Needs needed = options.needs.apply(command).withKey();
+        CommandRequirements needed = options.needs.apply(command).withKey();
         byte[] data = new EffectEntry.Keyed(0, key, bytes).encode();
         return send(new KeyedProposeTask<>(data, needed, options.results), needed, data.length, timeout);
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> send(
-            LeaderTask<T> proposal, Needs needed, int bytes, Duration timeout) {
+            LeaderTask<T> proposal, CommandRequirements needed, int bytes, Duration timeout) {
         if (needed.version().isNone()) {
             return requests.send(requests.route(), proposal, bytes, timeout);
         }
         long deadlineNanos = requests.deadline(timeout);
-        Promise<T> promise = requests.newPromise();
-        PendingRequests.Request<T> pending = requests.newCommand(promise, bytes);
+        RequestPromise<T> promise = requests.newPromise();
+        PendingRequestTracker.Request<T> pending = requests.newCommand(promise, bytes);
         if (pending.tryAdmit()) {
             gate.pass(
                     needed.version(),
                     deadlineNanos,
                     pending,
-                    new Attempt<>(requests.route(), proposal, deadlineNanos, pending).tracedBy(pending)::begin);
+                    new RetryingRequest<>(requests.route(), proposal, deadlineNanos, pending).tracedBy(pending)::begin);
         }
         return promise;
     }
@@ -150,7 +154,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
         return query(requests.route(), query, timeout, mayWait);
     }
 
-    public CompletableFuture<R> query(Route route, C query, Duration timeout, boolean mayWait) {
+    public CompletableFuture<R> query(LeaderRoute route, C query, Duration timeout, boolean mayWait) {
         byte[] bytes = options.commands.encode(query);
         return bytes.length > options.maxEntryBytes
                 ? requests.failed(RequestObserver.Kind.QUERY, requests.exception(tooLarge("command", bytes.length)))
@@ -168,14 +172,14 @@ public final class CommandSender<C, R extends @Nullable Object> {
                     requests.exception(tooLarge("command", bytes.length)));
         }
         long deadlineNanos = requests.deadline(timeout);
-        Promise<T> promise = requests.newPromise();
-        PendingRequests.Request<T> pending =
+        RequestPromise<T> promise = requests.newPromise();
+        PendingRequestTracker.Request<T> pending =
                 reads ? requests.newRead(promise, bytes.length) : requests.newCommand(promise, bytes.length);
         if (pending.tryAdmit()) {
             LeaderTask<R> task = reads
                     ? new QueryTask<>(bytes, options.results, null, false)
-                    : new CallTask<>(bytes, mode, options.results, null);
-            new ReadingReply<>(requests.route(), task, deadlineNanos, reader, pending).begin();
+                    : new StateMachineCallTask<>(bytes, mode, options.results, null);
+            new ResultMappingCall<>(requests.route(), task, deadlineNanos, reader, pending).begin();
         }
         return promise;
     }
@@ -189,12 +193,12 @@ public final class CommandSender<C, R extends @Nullable Object> {
             options.check.accept(command);
             return null;
         } catch (CommandRefusedException e) {
-            return Replies.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage());
+            return ReplyCallbacks.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage());
         }
     }
 
     private Failure tooLarge(String what, int bytes) {
-        return Replies.failure(
+        return ReplyCallbacks.failure(
                 Failure.Kind.TOO_LARGE,
                 what + ": " + bytes + " bytes, must not exceed " + options.name.apply("maxEntryBytes") + " "
                         + options.maxEntryBytes);
@@ -204,12 +208,12 @@ public final class CommandSender<C, R extends @Nullable Object> {
 
     /** Opens a client session. The future completes with the object that {@code handle} creates for the new session. */
     public <T> CompletableFuture<T> openSession(Function<SessionWindow, T> handle) {
-        Promise<T> promise = requests.newPromise();
-        PendingRequests.Request<T> pending = requests.newCommand(promise, 0);
+        RequestPromise<T> promise = requests.newPromise();
+        PendingRequestTracker.Request<T> pending = requests.newCommand(promise, 0);
         if (pending.tryAdmit()) {
             Reply<SessionId> opened =
-                    Replies.onDone(pending, id -> pending.done(handle.apply(SessionWindow.opened(id))));
-            new Attempt<>(
+                    ReplyCallbacks.onDone(pending, id -> pending.done(handle.apply(SessionWindow.opened(id))));
+            new RetryingRequest<>(
                             requests.route(),
                             new OpenSessionTask(options.nonces.get()),
                             requests.deadline(timeout()),
@@ -236,12 +240,12 @@ public final class CommandSender<C, R extends @Nullable Object> {
             return requests.failed(
                     RequestObserver.Kind.COMMAND, requests.exception(refusal, window.mayBeUsed(window.next())));
         }
-        Needs needed = options.needs.apply(command);
+        CommandRequirements needed = options.needs.apply(command);
         long deadlineNanos = requests.deadline(timeout);
-        Promise<R> promise = requests.newPromise();
-        PendingRequests.Request<R> pending = requests.newCommand(promise, bytes.length);
+        RequestPromise<R> promise = requests.newPromise();
+        PendingRequestTracker.Request<R> pending = requests.newCommand(promise, bytes.length);
         Failure overload = pending.admit();
-        Envelope.InSession numbered = overload == null ? window.acquire(bytes) : null;
+        EntryEnvelope.InSession numbered = overload == null ? window.acquire(bytes) : null;
         if (numbered == null) {
             pending.fail(
                     requests.exception(overload == null ? WINDOW_FULL : overload, window.mayBeUsed(window.next())));
@@ -271,7 +275,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
                 needed.version(),
                 deadlineNanos,
                 reply,
-                new Attempt<>(requests.route(), proposal, deadlineNanos, reply).tracedBy(pending)::begin);
+                new RetryingRequest<>(requests.route(), proposal, deadlineNanos, reply).tracedBy(pending)::begin);
         return promise;
     }
 }

@@ -1,17 +1,17 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.application.ApplicationCode;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.records.Results;
-import dev.coracle.internal.records.Shape;
-import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.records.CodecSchema;
+import dev.coracle.internal.records.LenientResultDecoder;
 import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.request.SessionReply;
-import dev.coracle.internal.settings.Needs;
-import dev.coracle.internal.state.Sessions;
+import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
@@ -22,10 +22,10 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
     /** The encoded command, including its envelope. */
     public final byte[] data;
 
-    final Needs needed;
+    final CommandRequirements needed;
     final Codec<R> results;
 
-    CommandTask(byte[] data, Needs needed, Codec<R> results) {
+    CommandTask(byte[] data, CommandRequirements needed, Codec<R> results) {
         this.needed = needed;
         this.data = data;
         this.results = results;
@@ -52,8 +52,8 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
     }
 
     @Override
-    public final R readResult(ByteReader in, @Nullable Shape written) {
-        return Results.decode(results, in.rest(), written);
+    public final R readResult(ByteReader in, @Nullable CodecSchema written) {
+        return LenientResultDecoder.decode(results, in.rest(), written);
     }
 
     /**
@@ -62,18 +62,18 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
      */
     @SuppressWarnings({"unchecked", "NullAway"}) // The state machine returns an R for every command.
     final void complete(@Nullable Object outcome, Reply<R> reply) {
-        if (outcome instanceof Sessions.Outcome.Applied applied) {
+        if (outcome instanceof ClientSessionTable.Outcome.Applied applied) {
             reply.done((R) applied.result());
-        } else if (outcome instanceof Sessions.Outcome.Refused refused) {
-            Failure failure = Replies.failure(refused.kind(), refused.text());
+        } else if (outcome instanceof ClientSessionTable.Outcome.Refused refused) {
+            Failure failure = ReplyCallbacks.failure(refused.kind(), refused.text());
             // An expired session has no record of the sequence number, so its refusal says nothing about earlier tries.
             if (failure.certainty() == Failure.Certainty.NOT_DONE && failure.kind() != Failure.Kind.SESSION_EXPIRED) {
                 SessionReply.refuse(reply, failure);
             } else {
                 reply.failed(failure);
             }
-        } else if (outcome instanceof Sessions.Outcome.Cached remembered) {
-            decode(remembered.result(), reply instanceof Attempt<R> attempt ? attempt.watched() : reply);
+        } else if (outcome instanceof ClientSessionTable.Outcome.Cached remembered) {
+            decode(remembered.result(), reply instanceof RetryingRequest<R> attempt ? attempt.watched() : reply);
         } else {
             throw Check.unreachable("unexpected outcome of a command");
         }
@@ -81,9 +81,9 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
 
     private void decode(byte[] remembered, Reply<R> reply) {
         try {
-            reply.done(ApplicationCode.call(bytes -> Results.decode(results, bytes), remembered));
-        } catch (ApplicationCode.FailedException e) {
-            reply.failed(Replies.failure(
+            reply.done(ApplicationCodeGuard.call(bytes -> LenientResultDecoder.decode(results, bytes), remembered));
+        } catch (ApplicationCodeGuard.FailedException e) {
+            reply.failed(ReplyCallbacks.failure(
                     Failure.Kind.RESULT_GONE,
                     "the command was applied once, but its result cannot be decoded: " + e.getMessage()));
         }

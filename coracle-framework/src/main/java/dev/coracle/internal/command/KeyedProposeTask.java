@@ -1,10 +1,10 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.Needs;
+import dev.coracle.internal.settings.CommandRequirements;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +15,7 @@ public final class KeyedProposeTask<R extends @Nullable Object> extends CommandT
      *
      * @param data an encoded {@code EffectEntry.Keyed}, whose expiry time is set by the leader
      */
-    public KeyedProposeTask(byte[] data, Needs needed, Codec<R> results) {
+    public KeyedProposeTask(byte[] data, CommandRequirements needed, Codec<R> results) {
         super(data, needed, results);
     }
 
@@ -35,7 +35,7 @@ public final class KeyedProposeTask<R extends @Nullable Object> extends CommandT
     }
 
     @Override
-    public void perform(TaskContext local, long deadlineNanos, Reply<R> reply) {
-        local.propose(data, needed, deadlineNanos, Replies.onDone(reply, outcome -> complete(outcome, reply)));
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
+        local.propose(data, needed, deadlineNanos, ReplyCallbacks.onDone(reply, outcome -> complete(outcome, reply)));
     }
 }

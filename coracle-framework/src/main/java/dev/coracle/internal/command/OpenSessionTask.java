@@ -1,14 +1,14 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.SessionId;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.node.Reply;
 import java.util.Objects;
 
@@ -50,20 +50,20 @@ public record OpenSessionTask(long nonce) implements LeaderTask<SessionId> {
     }
 
     @Override
-    public void perform(TaskContext local, long deadlineNanos, Reply<SessionId> reply) {
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<SessionId> reply) {
         if (local.refusesSessions(reply)) {
             return;
         }
         if (local.replica().hasOlderMembers()) {
-            reply.failed(Replies.refused(NO_SESSIONS_YET));
+            reply.failed(ReplyCallbacks.refused(NO_SESSIONS_YET));
             return;
         }
-        byte[] command = new Envelope.OpenSession(nonce).encode();
+        byte[] command = new EntryEnvelope.OpenSession(nonce).encode();
         local.node()
                 .propose(
                         command,
                         deadlineNanos,
-                        Replies.onDone(reply, id -> reply.done((SessionId) Objects.requireNonNull(id))));
+                        ReplyCallbacks.onDone(reply, id -> reply.done((SessionId) Objects.requireNonNull(id))));
     }
 
     @Override

@@ -1,10 +1,10 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.Needs;
+import dev.coracle.internal.settings.CommandRequirements;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R> {
     /** Creates the task for a command that requires no particular cluster version. */
     public ProposeTask(byte[] data, Codec<R> results) {
-        this(data, Needs.USUAL, results);
+        this(data, CommandRequirements.USUAL, results);
     }
 
     /**
@@ -20,7 +20,7 @@ public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R
      *
      * @param data the encoded command, including its envelope
      */
-    public ProposeTask(byte[] data, Needs needed, Codec<R> results) {
+    public ProposeTask(byte[] data, CommandRequirements needed, Codec<R> results) {
         super(data, needed, results);
     }
 
@@ -36,7 +36,7 @@ public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R
 
     @Override
     @SuppressWarnings("unchecked") // The state machine returns an R for every command.
-    public void perform(TaskContext local, long deadlineNanos, Reply<R> reply) {
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
         if (refusesEmpty(data, reply)) {
             return;
         }
@@ -49,7 +49,8 @@ public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R
      */
     public static boolean refusesEmpty(byte[] data, Reply<?> reply) {
         if (data.length == 0) {
-            reply.failed(Replies.refused("command: 0 bytes, must have at least 1 in a cluster of raft-rs's dialect"));
+            reply.failed(
+                    ReplyCallbacks.refused("command: 0 bytes, must have at least 1 in a cluster of raft-rs's dialect"));
         }
         return data.length == 0;
     }

@@ -5,20 +5,20 @@ import dev.coracle.Codec;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.records.Shape;
+import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.TaskCodec;
-import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.Needs;
+import dev.coracle.internal.settings.CommandRequirements;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
 import org.jspecify.annotations.Nullable;
 
 /** Replicates a command and also returns its log index. */
-public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Needs needed, Codec<R> results)
-        implements LeaderTask<Applied<R>> {
+public record ProposeWithIndexTask<R extends @Nullable Object>(
+        byte[] data, CommandRequirements needed, Codec<R> results) implements LeaderTask<Applied<R>> {
     @Override
     public CallKind kind() {
         return CallKind.PROPOSE_WITH_INDEX;
@@ -41,7 +41,7 @@ public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Need
 
     @Override
     @SuppressWarnings({"unchecked", "NullAway"}) // The state machine returns an R for every command.
-    public void perform(TaskContext local, long deadlineNanos, Reply<Applied<R>> reply) {
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<Applied<R>> reply) {
         if (ProposeTask.refusesEmpty(data, reply)) {
             return;
         }
@@ -75,7 +75,7 @@ public record ProposeWithIndexTask<R extends @Nullable Object>(byte[] data, Need
     }
 
     @Override
-    public Applied<R> readResult(ByteReader in, @Nullable Shape written) throws MalformedException {
+    public Applied<R> readResult(ByteReader in, @Nullable CodecSchema written) throws MalformedException {
         return new Applied<>(in.int64("index"), TaskCodec.readResult(in, results, written));
     }
 }

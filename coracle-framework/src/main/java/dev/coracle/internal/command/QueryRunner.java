@@ -6,14 +6,14 @@ import dev.coracle.DiskStateMachine;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.DecidingStateMachine;
-import dev.coracle.internal.application.ApplicationCode;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Refusal;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.future.CallbackDispatcher;
-import dev.coracle.internal.local.NodeSlot;
-import dev.coracle.internal.request.Route;
-import dev.coracle.internal.request.WaitingReply;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LongPollReply;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -52,8 +52,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
 
     private final StateMachine<C, R> machine;
     private final Codec<C> commands;
-    private final Route route;
-    private final NodeSlot node;
+    private final LeaderRoute route;
+    private final RaftNodeHolder node;
     private final long hangNanos;
 
     /** The query that is running on the applier thread, or null. */
@@ -91,7 +91,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         }
     }
 
-    public QueryRunner(StateMachine<C, R> machine, Codec<C> commands, Route route, NodeSlot node, long electionNanos) {
+    public QueryRunner(
+            StateMachine<C, R> machine, Codec<C> commands, LeaderRoute route, RaftNodeHolder node, long electionNanos) {
         this.machine = machine;
         this.commands = commands;
         this.route = route;
@@ -148,7 +149,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                 () -> {
                     if (query.equals(running) && !leads()) {
                         query.reply.failed(
-                                QueryTask.notRepeated("has hung the state machine of " + Ids.nameOf(node.id())));
+                                QueryTask.notRepeated("has hung the state machine of " + MemberIds.nameOf(node.id())));
                     }
                 },
                 Math.max(0, query.sinceNanos + hangNanos - route.nanoTime()));
@@ -157,12 +158,12 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private void answer(byte[] query, long leftNanos, long deadlineNanos, Reply<R> reply) {
         CompletableFuture<R> answer;
         try {
-            answer = ApplicationCode.call(
+            answer = ApplicationCodeGuard.call(
                     bytes -> machine instanceof DecidingStateMachine
                             ? CallbackDispatcher.withoutWaits(() -> ask(bytes, leftNanos))
                             : ask(bytes, leftNanos),
                     query);
-        } catch (ApplicationCode.FailedException e) {
+        } catch (ApplicationCodeGuard.FailedException e) {
             fail(reply, e.thrown(), false);
             return;
         }
@@ -182,7 +183,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             }
         });
         scheduleCheck();
-        if (reply instanceof WaitingReply remote) {
+        if (reply instanceof LongPollReply remote) {
             remote.waits();
         }
     }
@@ -204,17 +205,17 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         if (cause instanceof DiskStateMachine.StorageFailedException) {
             // Reply first, so that the client learns that it may retry at another member.
             String text = "a query could not read the state: " + cause.getMessage();
-            reply.failed(Replies.failure(Failure.Kind.STOPPED, text));
+            reply.failed(ReplyCallbacks.failure(Failure.Kind.STOPPED, text));
             node.fail(new StorageException(text, cause));
         } else if (isOver) {
             // A failure after the deadline, or during shutdown, is not a refusal by the state machine.
             reply.failed(notAnswered());
         } else {
-            reply.failed(Replies.failure(
+            reply.failed(ReplyCallbacks.failure(
                     Failure.Kind.COMMAND_REFUSED,
                     cause instanceof CommandRefusedException refusal
                             ? refusal.getMessage()
-                            : Refusal.HARMFUL_QUERY.words() + "threw: " + ApplicationCode.describe(cause)));
+                            : RefusalPhrase.HARMFUL_QUERY.words() + "threw: " + ApplicationCodeGuard.describe(cause)));
         }
     }
 
@@ -239,7 +240,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private Failure notAnswered() {
         return route.hasStopped()
                 ? route.notRunning()
-                : Replies.failure(Failure.Kind.TIMED_OUT, "the state machine did not answer in time");
+                : ReplyCallbacks.failure(Failure.Kind.TIMED_OUT, "the state machine did not answer in time");
     }
 
     private void scheduleCheck() {

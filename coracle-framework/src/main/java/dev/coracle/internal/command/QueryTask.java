@@ -1,11 +1,11 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.base.Refusal;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
@@ -21,15 +21,16 @@ import org.jspecify.annotations.Nullable;
  * @param mayWait whether the query is a long poll; see {@link LeaderTask#mayWait}
  */
 public record QueryTask<R extends @Nullable Object>(
-        byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait) implements MachineTask<R> {
+        byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait)
+        implements StateMachineTask<R> {
     /**
      * Returns a non-retryable refusal for a query that has hung or crashed a member, and would do the same to the next
      * leader.
      */
     public static Failure notRepeated(String harm) {
-        return Replies.failure(
+        return ReplyCallbacks.failure(
                 Failure.Kind.COMMAND_REFUSED,
-                Refusal.HARMFUL_QUERY.words() + harm
+                RefusalPhrase.HARMFUL_QUERY.words() + harm
                         + ", so it is not repeated at another member. Make it quick, or answer it on"
                         + " another thread with queryAsync");
     }
@@ -75,10 +76,12 @@ public record QueryTask<R extends @Nullable Object>(
     }
 
     @Override
-    public void perform(TaskContext local, long deadlineNanos, Reply<R> reply) {
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
         QueryRunner<?, R> machine = Objects.requireNonNull(runner, "a client does not lead");
         long term = local.node().view().term();
         local.node()
-                .read(deadlineNanos, Replies.onDone(reply, index -> machine.run(query, term, deadlineNanos, reply)));
+                .read(
+                        deadlineNanos,
+                        ReplyCallbacks.onDone(reply, index -> machine.run(query, term, deadlineNanos, reply)));
     }
 }

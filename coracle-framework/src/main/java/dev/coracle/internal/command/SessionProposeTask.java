@@ -1,10 +1,10 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.Needs;
+import dev.coracle.internal.settings.CommandRequirements;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +15,7 @@ public final class SessionProposeTask<R extends @Nullable Object> extends Comman
      *
      * @param data the encoded command, including its session envelope
      */
-    public SessionProposeTask(byte[] data, Needs needed, Codec<R> results) {
+    public SessionProposeTask(byte[] data, CommandRequirements needed, Codec<R> results) {
         super(data, needed, results);
     }
 
@@ -35,10 +35,10 @@ public final class SessionProposeTask<R extends @Nullable Object> extends Comman
     }
 
     @Override
-    public void perform(TaskContext local, long deadlineNanos, Reply<R> reply) {
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
         if (local.refusesSessions(reply)) {
             return;
         }
-        local.propose(data, needed, deadlineNanos, Replies.onDone(reply, outcome -> complete(outcome, reply)));
+        local.propose(data, needed, deadlineNanos, ReplyCallbacks.onDone(reply, outcome -> complete(outcome, reply)));
     }
 }

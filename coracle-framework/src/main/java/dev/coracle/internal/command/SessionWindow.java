@@ -1,14 +1,14 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.SessionId;
-import dev.coracle.internal.state.Envelope;
-import dev.coracle.internal.state.Sessions;
+import dev.coracle.internal.state.ClientSessionTable;
+import dev.coracle.internal.state.EntryEnvelope;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Assigns the sequence numbers of one client session, and limits its pending commands to a window of
- * {@link Sessions#WINDOW} numbers. Thread-safe.
+ * {@link ClientSessionTable#WINDOW} numbers. Thread-safe.
  */
 public final class SessionWindow {
     private final SessionId id;
@@ -48,20 +48,20 @@ public final class SessionWindow {
     }
 
     /** Assigns the next sequence number to a command. Returns null if the window is full. */
-    synchronized Envelope.@Nullable InSession acquire(byte[] command) {
+    synchronized EntryEnvelope.@Nullable InSession acquire(byte[] command) {
         long lowest = pending.isEmpty() ? nextSequence : pending.first();
-        if (nextSequence - lowest >= Sessions.WINDOW) {
+        if (nextSequence - lowest >= ClientSessionTable.WINDOW) {
             return null;
         }
         pending.add(nextSequence);
-        return new Envelope.InSession(id, nextSequence++, lowest, command);
+        return new EntryEnvelope.InSession(id, nextSequence++, lowest, command);
     }
 
     /** Removes a completed command from the window. */
     synchronized void release(long sequence, boolean applied) {
         pending.remove(sequence);
         if (applied) {
-            firstUnused = Math.min(firstUnused, sequence + Sessions.WINDOW);
+            firstUnused = Math.min(firstUnused, sequence + ClientSessionTable.WINDOW);
         }
     }
 

@@ -2,10 +2,10 @@ package dev.coracle.internal.directory;
 
 import dev.coracle.Member;
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.ClusterKinds;
 import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Kinds;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * @param confirmed the incarnations that this node has confirmed, by ID; it must never accept different ones
  * @param past the former members; used only in raft-rs's dialect, whose snapshots do not record them
  * @param floor the lowest version that may run in this directory
- * @param kind the kind of application that the cluster runs, or {@link Kinds#NONE} if an older version wrote the file
+ * @param kind the kind of application that the cluster runs, or {@link ClusterKinds#NONE} if an older version wrote the file
  *     last
  * @param founding how this node bootstrapped the cluster
  */
@@ -59,7 +59,7 @@ public record ClusterFile(
         SortedMap<Long, String> peers,
         SortedMap<Long, Long> confirmed,
         Past past,
-        Version floor,
+        CompatibilityVersion floor,
         String kind,
         Founding founding) {
     /**
@@ -78,7 +78,7 @@ public record ClusterFile(
          * reports its level here.
          */
         public static Founding of(int founders) {
-            return new Founding(founders, Version.RECORDED_EFFECTS.level());
+            return new Founding(founders, CompatibilityVersion.RECORDED_EFFECTS.level());
         }
     }
 
@@ -92,7 +92,7 @@ public record ClusterFile(
         public static final Past NONE = new Past(Collections.emptySortedSet(), 1);
 
         public Past {
-            removed = Collections.unmodifiableSortedSet(Ids.sorted(removed));
+            removed = Collections.unmodifiableSortedSet(MemberIds.sorted(removed));
         }
     }
 
@@ -144,7 +144,7 @@ public record ClusterFile(
     }
 
     public ClusterFile withConfirmed(long other, long otherIncarnation) {
-        SortedMap<Long, Long> updated = Ids.byId();
+        SortedMap<Long, Long> updated = MemberIds.byId();
         updated.putAll(confirmed);
         updated.put(other, otherIncarnation);
         return with(state, address, peers, updated, past);
@@ -155,7 +155,7 @@ public record ClusterFile(
     }
 
     /** Returns a copy whose minimum version is at least the given version. */
-    public ClusterFile withFloor(Version version) {
+    public ClusterFile withFloor(CompatibilityVersion version) {
         return new ClusterFile(
                 dialect,
                 clusterId,
@@ -193,7 +193,7 @@ public record ClusterFile(
 
     /** Returns a copy in which this node is the only member of a new cluster. */
     public ClusterFile inNewCluster(long newClusterId) {
-        SortedMap<Long, String> alone = Ids.byId();
+        SortedMap<Long, String> alone = MemberIds.byId();
         alone.put(id, address);
         return new ClusterFile(
                 dialect,
@@ -205,7 +205,7 @@ public record ClusterFile(
                 address,
                 List.of(),
                 alone,
-                Ids.byId(),
+                MemberIds.byId(),
                 past,
                 floor,
                 kind,
@@ -280,11 +280,13 @@ public record ClusterFile(
      * format, and tell the operator to use a newer release.
      */
     private int format() {
-        if (floor.covers(Version.NORMALIZED_EFFECTS)) {
+        if (floor.covers(CompatibilityVersion.NORMALIZED_EFFECTS)) {
             return FORMAT;
         }
         if (floor.isFlagged()) {
-            return floor.covers(Version.RECORDED_EFFECTS) ? 6 : floor.covers(Version.EFFECTS) ? 5 : 4;
+            return floor.covers(CompatibilityVersion.RECORDED_EFFECTS)
+                    ? 6
+                    : floor.covers(CompatibilityVersion.EFFECTS) ? 5 : 4;
         }
         return floor.isNone() ? 1 : floor.onDisk() ? 3 : 2;
     }
@@ -355,8 +357,8 @@ public record ClusterFile(
         }
         Map<String, String> values = new TreeMap<>();
         List<Member> firstMembers = new ArrayList<>();
-        SortedMap<Long, String> peers = Ids.byId();
-        SortedMap<Long, Long> confirmed = Ids.byId();
+        SortedMap<Long, String> peers = MemberIds.byId();
+        SortedMap<Long, Long> confirmed = MemberIds.byId();
         try {
             for (String line : text.substring(0, last).lines().toList()) {
                 int equals = line.indexOf('=');
@@ -398,8 +400,8 @@ public record ClusterFile(
                     peers,
                     confirmed,
                     new Past(removed, Long.parseUnsignedLong(values.getOrDefault("next-id", "1"))),
-                    format.equals("1") ? Version.NONE : floor(path, values),
-                    values.getOrDefault("kind", Kinds.NONE),
+                    format.equals("1") ? CompatibilityVersion.NONE : floor(path, values),
+                    values.getOrDefault("kind", ClusterKinds.NONE),
                     founding(values));
         } catch (IllegalArgumentException e) {
             throw damaged(path, e.getMessage());
@@ -411,15 +413,16 @@ public record ClusterFile(
         String level = values.get("founder-level");
         return level == null
                 ? Founding.of(founders)
-                : new Founding(founders, Math.min(Integer.parseInt(level), Version.LEVEL));
+                : new Founding(founders, Math.min(Integer.parseInt(level), CompatibilityVersion.LEVEL));
     }
 
-    private static Version floor(Path path, Map<String, String> values) throws StorageException {
-        Version floor = new Version(
+    private static CompatibilityVersion floor(Path path, Map<String, String> values) throws StorageException {
+        CompatibilityVersion floor = new CompatibilityVersion(
                 Integer.parseInt(value(path, values, "lowest-level")),
                 Integer.parseInt(value(path, values, "lowest-application-version")));
         return floor.isFlagged()
-                ? new Version(floor.level(), Boolean.parseBoolean(value(path, values, "on-disk")), floor.application())
+                ? new CompatibilityVersion(
+                        floor.level(), Boolean.parseBoolean(value(path, values, "on-disk")), floor.application())
                 : floor;
     }
 

@@ -1,9 +1,9 @@
 package dev.coracle.internal.directory;
 
 import dev.coracle.StartException;
-import dev.coracle.internal.base.Logging;
-import dev.coracle.internal.settings.Version;
-import dev.coracle.internal.state.SkipFiles;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.SkippedEntryFiles;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * directory, and this only holds the content of the cluster file.
  */
 public final class DataDirectory implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /** The path reported for an in-memory node. */
     private static final Path IN_MEMORY_PATH = Path.of("memory");
@@ -35,7 +35,7 @@ public final class DataDirectory implements AutoCloseable {
 
     private final Path path;
     private final String logName;
-    private final @Nullable DirectoryParts parts;
+    private final @Nullable DataSubdirectories parts;
 
     /** The directory's file locks. Guarded by {@code this}. */
     private final @Nullable DirectoryLocks locks;
@@ -93,7 +93,7 @@ public final class DataDirectory implements AutoCloseable {
             @Nullable Disk disk,
             Path path,
             String logName,
-            @Nullable DirectoryParts parts,
+            @Nullable DataSubdirectories parts,
             @Nullable DirectoryLocks locks,
             @Nullable ClusterFile file) {
         this.disk = disk;
@@ -114,22 +114,22 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Creates the stand-in for an in-memory node. */
     public static DataDirectory inMemory() {
-        return new DataDirectory(null, IN_MEMORY_PATH, DirectoryParts.WAL, null, null, null);
+        return new DataDirectory(null, IN_MEMORY_PATH, DataSubdirectories.WAL, null, null, null);
     }
 
     /** Creates the directory if it is missing, and locks it. For a node with the default WAL. */
     public static DataDirectory open(Disk disk, Path path) throws StartException, StorageException {
-        return open(disk, path, DirectoryParts.WAL, false);
+        return open(disk, path, DataSubdirectories.WAL, false);
     }
 
     /** Like {@link #open(Disk, Path)}, for a node with a custom log store. */
     public static DataDirectory openWithOtherLog(Disk disk, Path path) throws StartException, StorageException {
-        return open(disk, path, DirectoryParts.OTHER_LOG, false);
+        return open(disk, path, DataSubdirectories.OTHER_LOG, false);
     }
 
     /** Like {@link #open(Disk, Path)}, for a host with its shared log and the files of its replicas. */
     public static DataDirectory openForHost(Disk disk, Path path) throws StartException, StorageException {
-        return open(disk, path, DirectoryParts.OTHER_LOG, true);
+        return open(disk, path, DataSubdirectories.OTHER_LOG, true);
     }
 
     private static DataDirectory open(Disk disk, Path path, String logName, boolean isHost)
@@ -137,7 +137,7 @@ public final class DataDirectory implements AutoCloseable {
         DirectoryLocks locks = new DirectoryLocks(disk, path);
         boolean done = false;
         try {
-            DirectoryParts parts = new DirectoryParts(disk, path, logName, isHost);
+            DataSubdirectories parts = new DataSubdirectories(disk, path, logName, isHost);
             parts.checkLinks();
             DataDirectory directory =
                     new DataDirectory(disk, path, logName, parts, locks, ClusterFile.read(disk, path));
@@ -205,7 +205,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public Path snapshots() {
-        return path.resolve(DirectoryParts.SNAPSHOTS);
+        return path.resolve(DataSubdirectories.SNAPSHOTS);
     }
 
     /** Returns the cluster file, or null if the directory holds no member. */
@@ -253,7 +253,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Durably raises the lowest version that may run in this directory. */
-    public synchronized void raiseFloor(Version floor) throws StorageException {
+    public synchronized void raiseFloor(CompatibilityVersion floor) throws StorageException {
         requireOpen();
         ClusterFile raised = member().withFloor(floor);
         if (disk != null) {
@@ -264,7 +264,7 @@ public final class DataDirectory implements AutoCloseable {
         file = raised;
     }
 
-    /** Returns the IDs of the members that were last seen running {@link Version#FIRST_LEVEL}. */
+    /** Returns the IDs of the members that were last seen running {@link CompatibilityVersion#FIRST_LEVEL}. */
     public List<Long> firstLevelMembers() {
         return Stream.of(Objects.requireNonNullElse(firstLevel.value(), "").split(",", -1))
                 .filter(id -> id.matches("[0-9a-f]{1,16}"))
@@ -384,7 +384,7 @@ public final class DataDirectory implements AutoCloseable {
      * @throws StartException if the directory holds other data
      */
     public synchronized void beginRestore() throws StartException, StorageException {
-        DirectoryParts stored = Objects.requireNonNull(parts);
+        DataSubdirectories stored = Objects.requireNonNull(parts);
         if (!isRestoring() && (file != null || holdsAnyLog() || stored.holdsFiles(snapshots()))) {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
@@ -392,7 +392,7 @@ public final class DataDirectory implements AutoCloseable {
         }
         restoring.set("");
         stored.deleteLogsAndSnapshots();
-        new SkipFiles(Objects.requireNonNull(disk), path).clear();
+        new SkippedEntryFiles(Objects.requireNonNull(disk), path).clear();
     }
 
     /**

@@ -1,7 +1,7 @@
 package dev.coracle.internal.directory;
 
 import dev.coracle.StartException;
-import dev.coracle.internal.checkpoint.Checkpoints;
+import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.WorkingDirectory;
 import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
@@ -48,8 +48,8 @@ final class DirectoryLocks {
         // Snapshots and checkpoints may share a directory.
         Set<Object> locked = new HashSet<>();
         for (String name : onDisk
-                ? List.of(DirectoryParts.SNAPSHOTS, Checkpoints.NAME, WorkingDirectory.NAME)
-                : List.of(DirectoryParts.SNAPSHOTS)) {
+                ? List.of(DataSubdirectories.SNAPSHOTS, CheckpointDirectories.NAME, WorkingDirectory.NAME)
+                : List.of(DataSubdirectories.SNAPSHOTS)) {
             Path part = path.resolve(name);
             try {
                 Path real = disk.realPath(part);

@@ -1,6 +1,6 @@
 package dev.coracle.internal.directory;
 
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.node.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /** Writes a directory's {@link StartHistory}. It has a lock of its own, so that a write that hangs blocks no other user of the directory. */
 final class StartRecorder {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /** The disk, or null for an in-memory node. */
     private final @Nullable Disk disk;

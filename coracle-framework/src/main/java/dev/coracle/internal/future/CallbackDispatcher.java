@@ -1,7 +1,7 @@
 package dev.coracle.internal.future;
 
 import dev.coracle.World;
-import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.application.ApplicationCodeGuard;
 import dev.coracle.node.transport.Burst;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -39,7 +39,7 @@ public final class CallbackDispatcher implements Executor {
     private final Burst.Flush startDrain = this::startDrain;
 
     /** The top of the linked stack of pending promises, or null if the stack is empty. */
-    private final AtomicReference<@Nullable Promise<?>> newest = new AtomicReference<>();
+    private final AtomicReference<@Nullable RequestPromise<?>> newest = new AtomicReference<>();
 
     /**
      * Whether promises may be pending with no task to process them, because no thread could be started. The next
@@ -64,13 +64,13 @@ public final class CallbackDispatcher implements Executor {
      * Creates a promise for a request that may need the applier thread. Waiting for the promise inside the member's
      * {@code apply} throws an exception, because the wait could deadlock.
      */
-    public <T extends @Nullable Object> Promise<T> newPromise() {
-        return new Promise<>(this, true);
+    public <T extends @Nullable Object> RequestPromise<T> newPromise() {
+        return new RequestPromise<>(this, true);
     }
 
     /** Creates a promise for a request that never needs the applier thread. Any thread may wait for this promise. */
-    public <T extends @Nullable Object> Promise<T> newUnguardedPromise() {
-        return new Promise<>(this, false);
+    public <T extends @Nullable Object> RequestPromise<T> newUnguardedPromise() {
+        return new RequestPromise<>(this, false);
     }
 
     /** Sets the check that tells whether the current thread is inside the member's {@code apply}. */
@@ -121,8 +121,8 @@ public final class CallbackDispatcher implements Executor {
     }
 
     /** Queues a promise so that its callbacks run on another thread. Called at most once per promise. */
-    void add(Promise<?> promise) {
-        Promise<?> previous;
+    void add(RequestPromise<?> promise) {
+        RequestPromise<?> previous;
         do {
             previous = newest.get();
             promise.previous = previous;
@@ -140,7 +140,7 @@ public final class CallbackDispatcher implements Executor {
     }
 
     /** Runs a promise's callbacks on another thread. The promise may already be queued. */
-    void settle(Promise<?> promise) {
+    void settle(RequestPromise<?> promise) {
         if (!start(() -> deliver(promise))) {
             deliver(promise);
         }
@@ -171,11 +171,11 @@ public final class CallbackDispatcher implements Executor {
     private void drain() {
         // Empty the stack before allocating anything. No new task starts while the stack is non-empty, so an
         // OutOfMemoryError would stall all callbacks.
-        Promise<?> promise = newest.getAndSet(null);
-        List<Promise<?>> batch = new ArrayList<>();
+        RequestPromise<?> promise = newest.getAndSet(null);
+        List<RequestPromise<?>> batch = new ArrayList<>();
         while (promise != null) {
             batch.add(promise);
-            Promise<?> previous = promise.previous;
+            RequestPromise<?> previous = promise.previous;
             promise.previous = null;
             promise = previous;
         }
@@ -183,7 +183,7 @@ public final class CallbackDispatcher implements Executor {
         Burst.run(batch.size() < LARGE_BATCH ? 1 : batch.size(), () -> deliverBatch(batch, new AtomicInteger()));
     }
 
-    private void deliverBatch(List<Promise<?>> batch, AtomicInteger next) {
+    private void deliverBatch(List<RequestPromise<?>> batch, AtomicInteger next) {
         Burst.Flush share = () -> {
             if (next.get() < batch.size()) {
                 start(() -> deliverBatch(batch, next));
@@ -197,7 +197,7 @@ public final class CallbackDispatcher implements Executor {
         }
     }
 
-    private void deliver(Promise<?> promise) {
+    private void deliver(RequestPromise<?> promise) {
         if (application == null || promise.getNumberOfDependents() == 0) {
             promise.settle();
         } else {
@@ -211,8 +211,8 @@ public final class CallbackDispatcher implements Executor {
             return;
         }
         try {
-            ApplicationCode.run(application::execute, callback);
-        } catch (ApplicationCode.FailedException rejected) {
+            ApplicationCodeGuard.run(application::execute, callback);
+        } catch (ApplicationCodeGuard.FailedException rejected) {
             callback.run();
         }
     }

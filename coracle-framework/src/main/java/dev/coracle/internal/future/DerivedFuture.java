@@ -7,7 +7,7 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A dependent stage of a {@link Promise}. Blocking on it works in a simulation, and is refused inside {@code apply} if
+ * A dependent stage of a {@link RequestPromise}. Blocking on it works in a simulation, and is refused inside {@code apply} if
  * it would deadlock.
  */
 final class DerivedFuture<T extends @Nullable Object> extends DispatchedFuture<T> {

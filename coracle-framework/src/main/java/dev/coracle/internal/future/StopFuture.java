@@ -11,12 +11,12 @@ import java.util.function.Supplier;
  * The future that {@code Raft.stopped} returns. All callers share one instance, because a copy per health check would
  * leak memory until the member stops. Callers therefore cannot complete the future, and timeouts apply to a copy.
  */
-public final class StopFuture extends Promise<StopReason> {
+public final class StopFuture extends RequestPromise<StopReason> {
     public StopFuture(CallbackDispatcher dispatcher) {
         super(dispatcher, false);
         // The JVM links the completion code on first use, which allocates. Do that now, so that a member that runs out
         // of memory can still report that it stopped.
-        Promise<Boolean> warmUp = dispatcher.newPromise();
+        RequestPromise<Boolean> warmUp = dispatcher.newPromise();
         var unused = warmUp.thenAccept(done -> {});
         warmUp.complete(true);
     }

@@ -1,18 +1,18 @@
 package dev.coracle.internal.hosts;
 
 import dev.coracle.StartException;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.ShapeFile;
-import dev.coracle.internal.hosts.replicas.GroupPlan;
-import dev.coracle.internal.hosts.replicas.KnownTypes;
-import dev.coracle.internal.records.Shape;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.TypeSettings;
+import dev.coracle.internal.hosts.replicas.KnownGroupTypes;
+import dev.coracle.internal.hosts.replicas.ReplicaStartSettings;
+import dev.coracle.internal.records.CodecSchema;
+import dev.coracle.internal.settings.GroupTypeSettings;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import java.util.ArrayList;
@@ -32,19 +32,19 @@ import org.slf4j.LoggerFactory;
  * A host's declarations, validated by creating one state machine for each. That state machine is reused for the first
  * start of its group.
  */
-final class DeclaredGroups implements KnownTypes {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+final class DeclaredGroups implements KnownGroupTypes {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    private final Declarations declarations;
-    private final BiFunction<TypeSettings<?, ?, ?>, String, Settings<?, ?, ?>> newReplica;
-    private final List<Declaration> entries = new ArrayList<>();
-    private final Map<String, GroupPlan> plans = new TreeMap<>();
+    private final GroupDeclarations declarations;
+    private final BiFunction<GroupTypeSettings<?, ?, ?>, String, MemberConfiguration<?, ?, ?>> newReplica;
+    private final List<GroupDeclaration> entries = new ArrayList<>();
+    private final Map<String, ReplicaStartSettings> plans = new TreeMap<>();
     private final Map<String, Integer> replicas = new TreeMap<>();
-    private final Map<String, TypeSettings<?, ?, ?>> types = new TreeMap<>();
+    private final Map<String, GroupTypeSettings<?, ?, ?>> types = new TreeMap<>();
     private final Map<String, GroupTraits> traits = new TreeMap<>();
 
     /** Sample settings for each type, by type name, from which its codecs are checked. */
-    private final Map<String, Settings<?, ?, ?>> samples = new TreeMap<>();
+    private final Map<String, MemberConfiguration<?, ?, ?>> samples = new TreeMap<>();
 
     private boolean hasEffects;
 
@@ -56,7 +56,9 @@ final class DeclaredGroups implements KnownTypes {
      *
      * @param newReplica creates a replica's settings from its type and its group's name
      */
-    DeclaredGroups(Declarations declarations, BiFunction<TypeSettings<?, ?, ?>, String, Settings<?, ?, ?>> newReplica) {
+    DeclaredGroups(
+            GroupDeclarations declarations,
+            BiFunction<GroupTypeSettings<?, ?, ?>, String, MemberConfiguration<?, ?, ?>> newReplica) {
         this.declarations = declarations;
         this.newReplica = newReplica;
         declarations.all().forEach(this::add);
@@ -64,8 +66,8 @@ final class DeclaredGroups implements KnownTypes {
     }
 
     /** Creates the settings of one replica, and checks them against those of earlier types of the same name. */
-    private Settings<?, ?, ?> sample(TypeSettings<?, ?, ?> type, String declaration, String group) {
-        Settings<?, ?, ?> first = newReplica.apply(type, group);
+    private MemberConfiguration<?, ?, ?> sample(GroupTypeSettings<?, ?, ?> type, String declaration, String group) {
+        MemberConfiguration<?, ?, ?> first = newReplica.apply(type, group);
         if (!shapeOf(first).equals(shapeOf(samples.computeIfAbsent(type.name(), name -> first)))) {
             throw new IllegalArgumentException("type: \"" + type.name() + "\" of \"" + declaration
                     + "\" has other codecs than an earlier type of that name; give it a name of its own");
@@ -80,35 +82,35 @@ final class DeclaredGroups implements KnownTypes {
         return first;
     }
 
-    private static GroupTraits traitsOf(TypeSettings<?, ?, ?> type, Settings<?, ?, ?> replica) {
+    private static GroupTraits traitsOf(GroupTypeSettings<?, ?, ?> type, MemberConfiguration<?, ?, ?> replica) {
         return new GroupTraits(type.name(), replica.kind, replica.isOnDisk());
     }
 
-    private void add(Declarations.Declared declared) {
-        TypeSettings<?, ?, ?> type = declared.type();
+    private void add(GroupDeclarations.Declared declared) {
+        GroupTypeSettings<?, ?, ?> type = declared.type();
         List<String> names = declared.groupNames();
-        Settings<?, ?, ?> first = sample(type, declared.name(), names.get(0));
-        entries.add(new Declaration(declared.name(), declared.shards(), traitsOf(type, first), 0));
+        MemberConfiguration<?, ?, ?> first = sample(type, declared.name(), names.get(0));
+        entries.add(new GroupDeclaration(declared.name(), declared.shards(), traitsOf(type, first), 0));
         names.forEach(name -> plans.put(name, plan(type, name)));
-        AtomicReference<@Nullable Settings<?, ?, ?>> spare = new AtomicReference<>(first);
+        AtomicReference<@Nullable MemberConfiguration<?, ?, ?>> spare = new AtomicReference<>(first);
         plans.put(
                 names.get(0),
-                new GroupPlan(
+                new ReplicaStartSettings(
                         type,
                         () -> Objects.requireNonNullElseGet(
                                 spare.getAndSet(null), () -> newReplica.apply(type, names.get(0)))));
     }
 
-    private static Shape shapeOf(Settings<?, ?, ?> settings) {
-        return Shape.of(settings.commands, settings.results, settings.stateCodec, settings.namedCodecs);
+    private static CodecSchema shapeOf(MemberConfiguration<?, ?, ?> settings) {
+        return CodecSchema.of(settings.commands, settings.results, settings.stateCodec, settings.namedCodecs);
     }
 
-    private GroupPlan plan(TypeSettings<?, ?, ?> type, String group) {
-        return new GroupPlan(type, () -> newReplica.apply(type, group));
+    private ReplicaStartSettings plan(GroupTypeSettings<?, ?, ?> type, String group) {
+        return new ReplicaStartSettings(type, () -> newReplica.apply(type, group));
     }
 
     /** Returns the declarations in the form in which the catalogue records them. */
-    List<Declaration> entries() {
+    List<GroupDeclaration> entries() {
         return List.copyOf(entries);
     }
 
@@ -123,7 +125,7 @@ final class DeclaredGroups implements KnownTypes {
     }
 
     @Override
-    public Map<String, GroupPlan> plans() {
+    public Map<String, ReplicaStartSettings> plans() {
         return plans;
     }
 
@@ -138,8 +140,8 @@ final class DeclaredGroups implements KnownTypes {
     }
 
     @Override
-    public @Nullable GroupPlan planFor(GroupRow row) {
-        TypeSettings<?, ?, ?> type = types.get(row.traits().type());
+    public @Nullable ReplicaStartSettings planFor(GroupRow row) {
+        GroupTypeSettings<?, ?, ?> type = types.get(row.traits().type());
         if (type != null) {
             return plan(type, row.name());
         }
@@ -166,10 +168,11 @@ final class DeclaredGroups implements KnownTypes {
      * Checks that no type's codecs would misread the data directory, and returns the schema files by type name. Called
      * once.
      */
-    Map<String, ShapeFile> checkShapes(Disk disk, DataDirectory directory) throws StartException, StorageException {
-        Map<String, ShapeFile> shapes = new TreeMap<>();
-        for (Map.Entry<String, Settings<?, ?, ?>> sample : samples.entrySet()) {
-            ShapeFile shape = ShapeFile.ofType(disk, directory, sample.getKey());
+    Map<String, CodecSchemaFile> checkShapes(Disk disk, DataDirectory directory)
+            throws StartException, StorageException {
+        Map<String, CodecSchemaFile> shapes = new TreeMap<>();
+        for (Map.Entry<String, MemberConfiguration<?, ?, ?>> sample : samples.entrySet()) {
+            CodecSchemaFile shape = CodecSchemaFile.ofType(disk, directory, sample.getKey());
             shape.check(sample.getValue());
             shapes.put(sample.getKey(), shape);
         }

@@ -7,34 +7,34 @@ import dev.coracle.PlacementStatus;
 import dev.coracle.StartException;
 import dev.coracle.StopCheck;
 import dev.coracle.World;
-import dev.coracle.internal.application.GuardedObserver;
+import dev.coracle.internal.application.GuardedStorageObserver;
 import dev.coracle.internal.backup.ConsistentBackup;
-import dev.coracle.internal.backup.CutSender;
+import dev.coracle.internal.backup.ConsistentBackupSender;
 import dev.coracle.internal.backup.GroupSelection;
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.Declaration;
-import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.hosts.admin.GroupAdmin;
-import dev.coracle.internal.hosts.replicas.GroupReports;
-import dev.coracle.internal.hosts.replicas.ReplicaSample;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
-import dev.coracle.internal.hosts.root.Placement;
+import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
+import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
+import dev.coracle.internal.hosts.root.HostPlacementServices;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
-import dev.coracle.internal.member.NodeStart;
+import dev.coracle.internal.member.NodeStarter;
 import dev.coracle.internal.process.ProcessEngine;
+import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.HostBudgets;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.TypeSettings;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.SafeStopEvaluator;
 import dev.coracle.internal.status.StatusCall;
-import dev.coracle.internal.status.StopSurvey;
-import dev.coracle.internal.world.Waits;
+import dev.coracle.internal.world.BlockingWaits;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
@@ -58,14 +58,14 @@ import java.util.stream.Stream;
 public final class RunningHost {
     private final GroupEngine<?, ?, ?> root;
     private final MemberResources resources;
-    private final Placement placement;
+    private final HostPlacementServices placement;
     private final ReplicaSet replicas;
-    private final GroupReports reports;
-    private final CutSender cuts;
+    private final ReplicaStatusCollector reports;
+    private final ConsistentBackupSender cuts;
     private final GroupAdmin admin;
     private final World.Threads threads;
 
-    private RunningHost(GroupHosting.Parts parts, World.Threads threads) {
+    private RunningHost(HostAssembler.Parts parts, World.Threads threads) {
         root = parts.root();
         resources = parts.resources();
         placement = parts.placement();
@@ -84,9 +84,9 @@ public final class RunningHost {
      * @param onReplicaStarted called with each replica whose Raft node has started
      */
     public static RunningHost start(
-            Settings<CatalogueCommand, String, Catalogue> settings,
-            Declarations declarations,
-            BiFunction<TypeSettings<?, ?, ?>, String, Settings<?, ?, ?>> newReplica,
+            MemberConfiguration<CatalogueCommand, String, GroupCatalogue> settings,
+            GroupDeclarations declarations,
+            BiFunction<GroupTypeSettings<?, ?, ?>, String, MemberConfiguration<?, ?, ?>> newReplica,
             Consumer<GroupEngine<?, ?, ?>> onReplicaStarted,
             World world)
             throws StartException, StorageException {
@@ -96,12 +96,13 @@ public final class RunningHost {
                 settings.reservedRequestBytes,
                 world.random().nextLong());
         settings.budgets = budgets.forGroup(HostStorage.ROOT);
-        Settings<CatalogueCommand, String, Catalogue> ofRoot = settings.copy();
+        MemberConfiguration<CatalogueCommand, String, GroupCatalogue> ofRoot = settings.copy();
         ofRoot.skippedEntries = List.of();
-        if (ofRoot.storageObserver instanceof GuardedObserver observer) {
+        if (ofRoot.storageObserver instanceof GuardedStorageObserver observer) {
             ofRoot.storageObserver = observer.forRootGroup();
         }
-        GroupHosting hosting = new GroupHosting(settings, world, declared, settings.machine, budgets, onReplicaStarted);
+        HostAssembler hosting =
+                new HostAssembler(settings, world, declared, settings.machine, budgets, onReplicaStarted);
         RunningHost host = null;
         boolean started = false;
         try {
@@ -123,11 +124,11 @@ public final class RunningHost {
     }
 
     /** Declares the groups, and waits for those startup steps that do not depend on hosts that may be down. */
-    private void startGroups(GroupHosting hosting, List<Declaration> declarations, long timeoutNanos)
+    private void startGroups(HostAssembler hosting, List<GroupDeclaration> declarations, long timeoutNanos)
             throws StartException, StorageException {
         CompletableFuture<String> declared = placement.declarers().declare(declarations);
         var unused = declared.thenAccept(result -> {
-            if (!result.equals(Catalogue.ACCEPTED) && !resources.lifecycle.hasStopped()) {
+            if (!result.equals(GroupCatalogue.ACCEPTED) && !resources.lifecycle.hasStopped()) {
                 replicas.refuseMissing(result);
             }
         });
@@ -136,13 +137,14 @@ public final class RunningHost {
             return;
         }
         await(hosting.following());
-        CompletableFuture<Done> late = after(timeoutNanos);
+        CompletableFuture<VoidResult> late = after(timeoutNanos);
         boolean joins = hosting.parts().joins();
         if (joins || root.view().members().size() == 1) {
             await(CompletableFuture.anyOf(declared, placement.declarers().blocked(), late));
         }
-        String result = declared.exceptionally(stopped -> Catalogue.ACCEPTED).getNow(Catalogue.ACCEPTED);
-        if (!result.equals(Catalogue.ACCEPTED)) {
+        String result =
+                declared.exceptionally(stopped -> GroupCatalogue.ACCEPTED).getNow(GroupCatalogue.ACCEPTED);
+        if (!result.equals(GroupCatalogue.ACCEPTED)) {
             throw new StartException(StartException.Kind.CONTRADICTION, result);
         }
         await(CompletableFuture.anyOf(replicas.restored(), late));
@@ -154,14 +156,14 @@ public final class RunningHost {
     }
 
     private void await(CompletableFuture<?> step) throws StartException, StorageException {
-        Waits.duringStart(threads, CompletableFuture.anyOf(step, resources.lifecycle.stopped()));
-        NodeStart.requireRunning(resources.lifecycle);
+        BlockingWaits.duringStart(threads, CompletableFuture.anyOf(step, resources.lifecycle.stopped()));
+        NodeStarter.requireRunning(resources.lifecycle);
     }
 
     /** Returns a future that completes after a delay, or earlier if the host stops. */
-    private CompletableFuture<Done> after(long delayNanos) {
-        CompletableFuture<Done> due = new CompletableFuture<>();
-        resources.timer.schedule(() -> due.complete(Done.DONE), delayNanos);
+    private CompletableFuture<VoidResult> after(long delayNanos) {
+        CompletableFuture<VoidResult> due = new CompletableFuture<>();
+        resources.timer.schedule(() -> due.complete(VoidResult.DONE), delayNanos);
         return due;
     }
 
@@ -179,7 +181,7 @@ public final class RunningHost {
 
     /** Runs a request with a deadline from the default request timeout, and returns its future. */
     public <T> CompletableFuture<T> request(BiConsumer<Long, Reply<T>> request) {
-        Promise<T> promise = root.requests().newPromise();
+        RequestPromise<T> promise = root.requests().newPromise();
         request.accept(resources.timing.requestDeadlineNanos(), root.requests().newRequest(promise, 0));
         return promise;
     }
@@ -188,7 +190,7 @@ public final class RunningHost {
     public void backupAtOneMoment(CatalogueState catalogue, GroupSelection selection, OutputStream out)
             throws IOException, StorageException {
         new ConsistentBackup(
-                        new OwnCutHost(root.requests(), root.node().id(), placement.editor(), cuts),
+                        new LocalBackupHost(root.requests(), root.node().id(), placement.editor(), cuts),
                         catalogue,
                         selection,
                         cuts.newNumber())
@@ -196,7 +198,7 @@ public final class RunningHost {
     }
 
     /** Restarts a stopped replica, and replies once it has restored its snapshot. */
-    public void restart(ReplicaSlot slot, Reply<Done> reply) {
+    public void restart(ReplicaSlot slot, Reply<VoidResult> reply) {
         CompletableFuture<Optional<String>> outcome = slot.restart();
         var unused = CompletableFuture.anyOf(outcome, after(root.settings().startTimeoutNanos()))
                 .thenRun(() -> {
@@ -205,28 +207,29 @@ public final class RunningHost {
                     } else if (outcome.isDone()) {
                         outcome.join()
                                 .ifPresentOrElse(
-                                        reason -> reply.failed(Replies.refused(reason)), () -> reply.done(Done.DONE));
+                                        reason -> reply.failed(ReplyCallbacks.refused(reason)),
+                                        () -> reply.done(VoidResult.DONE));
                     } else {
-                        reply.failed(Replies.failure(Failure.Kind.TIMED_OUT, "the replica is still starting"));
+                        reply.failed(ReplyCallbacks.failure(Failure.Kind.TIMED_OUT, "the replica is still starting"));
                     }
                 });
     }
 
     /** Replies once every replica that has not stopped knows a leader. Checks ten times per tick. */
-    public void awaitLeaders(long deadlineNanos, Reply<Done> reply) {
+    public void awaitLeaders(long deadlineNanos, Reply<VoidResult> reply) {
         Optional<String> missing = replicas.own().stream()
-                .map(GroupReports::whyLeaderless)
+                .map(ReplicaStatusCollector::whyLeaderless)
                 .filter(Objects::nonNull)
                 .findFirst();
         long leftNanos = deadlineNanos - resources.timing.nanoTime();
         if (root.node().hasStopped()) {
             reply.failed(root.node().notRunning());
         } else if (missing.isEmpty()) {
-            reply.done(Done.DONE);
+            reply.done(VoidResult.DONE);
         } else if (leftNanos <= 0) {
             String text = Stream.concat(missing.stream(), placement.warnings().stream())
                     .collect(Collectors.joining("; "));
-            reply.failed(Replies.failure(Failure.Kind.NO_LEADER, text));
+            reply.failed(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, text));
         } else {
             resources.timer.schedule(
                     () -> awaitLeaders(deadlineNanos, reply),
@@ -238,19 +241,19 @@ public final class RunningHost {
      * Collects and summarizes the status of the given groups. Never fails, and also works after the host has stopped.
      */
     public <T> CompletableFuture<T> status(List<ReplicaSlot> slots, Function<List<GroupStatus>, T> summary) {
-        Promise<T> promise = root.callbacks().newUnguardedPromise();
+        RequestPromise<T> promise = root.callbacks().newUnguardedPromise();
         var unused = reports.ask(slots, resources.timing.requestDeadlineNanos())
                 .thenAccept(samples -> promise.answer(summary.apply(
-                        samples.stream().map(ReplicaSample::status).toList())));
+                        samples.stream().map(ReplicaStatusSample::status).toList())));
         return promise;
     }
 
     /** Queries all hosts, and decides whether the given host can be stopped safely. */
     public CompletableFuture<StopCheck> canStop(long id) {
-        Promise<StopCheck> promise = root.callbacks().newUnguardedPromise();
+        RequestPromise<StopCheck> promise = root.callbacks().newUnguardedPromise();
         Reply<StopCheck> reply = root.requests().newRequest(promise, 0);
-        root.reports().collect(resources.timing.requestDeadlineNanos(), Replies.onDone(reply, hosts -> {
-            var unused = StopSurvey.ofHost(
+        root.reports().collect(resources.timing.requestDeadlineNanos(), ReplyCallbacks.onDone(reply, hosts -> {
+            var unused = SafeStopEvaluator.ofHost(
                             id, hosts, host -> groupsOf(host, root.requests().timeout()))
                     .thenAccept(reply::done);
         }));
@@ -259,7 +262,7 @@ public final class RunningHost {
 
     /** Returns the status of every host that responds. The future never fails. */
     public CompletableFuture<List<HostStatus>> statusOfAll() {
-        Promise<List<HostStatus>> promise = root.callbacks().newUnguardedPromise();
+        RequestPromise<List<HostStatus>> promise = root.callbacks().newUnguardedPromise();
         Duration timeout = Collections.min(List.of(root.requests().timeout(), StatusCall.TIMEOUT));
         List<CompletableFuture<Optional<HostStatus>>> answers = root.view().members().stream()
                 .map(host -> groupsOf(host, timeout)
@@ -281,7 +284,7 @@ public final class RunningHost {
                 .thenApply(samples -> HostStatusCall.Content.of(
                         host.id(),
                         root.view().members(),
-                        samples.stream().map(ReplicaSample::report).toList(),
+                        samples.stream().map(ReplicaStatusSample::report).toList(),
                         placement.catalogue()));
     }
 
@@ -297,7 +300,7 @@ public final class RunningHost {
 
     /** Balances the group leaders over the hosts. The future completes with the number of leaders that moved. */
     public CompletableFuture<Integer> balanceLeaders() {
-        Promise<Integer> promise = root.requests().newPromise();
+        RequestPromise<Integer> promise = root.requests().newPromise();
         Reply<Integer> reply = root.requests().newRequest(promise, 0);
         if (root.node().hasStopped()) {
             reply.failed(root.node().notRunning());
@@ -309,7 +312,8 @@ public final class RunningHost {
 
     /** Hands over the leadership of all groups concurrently, stops the host, and waits until it is down. */
     public void close() {
-        Waits.uninterruptibly(threads, CompletableFuture.allOf(root.leadership().handOver(), replicas.handOver()));
+        BlockingWaits.uninterruptibly(
+                threads, CompletableFuture.allOf(root.leadership().handOver(), replicas.handOver()));
         resources.close("it was closed");
     }
 }

@@ -2,7 +2,7 @@ package dev.coracle.internal.inspect;
 
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.effects.state.EffectEntry;
-import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.ConfChangeCodec;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *     does not recognize the bytes
  */
 public record EntryPrinter(
-        FoundLog found, List<Function<byte[], Optional<String>>> decoders, boolean raw, boolean asJson) {
+        InspectedLog found, List<Function<byte[], Optional<String>>> decoders, boolean raw, boolean asJson) {
     private static final int MAX_BYTES_SHOWN = 64;
 
     public void print(long from, long to, PrintWriter out) throws StorageException, IOException {
@@ -41,7 +41,7 @@ public record EntryPrinter(
                             : row(
                                     Long.toUnsignedString(entry.index()),
                                     entry.type().etcdName(),
-                                    Texts.oneLine(data),
+                                    StringEscaper.oneLine(data),
                                     Long.toUnsignedString(entry.term())));
         });
         out.flush();
@@ -54,7 +54,7 @@ public record EntryPrinter(
     private static String json(Entry entry, String data) {
         return "{\"index\":" + Long.toUnsignedString(entry.index()) + ",\"type\":\""
                 + entry.type().etcdName() + "\",\"term\":" + Long.toUnsignedString(entry.term()) + ",\"data\":"
-                + Texts.quoted(data) + "}\n";
+                + StringEscaper.quoted(data) + "}\n";
     }
 
     private String text(Entry entry, @Nullable LogFormat logFormat) {
@@ -73,17 +73,17 @@ public record EntryPrinter(
             return command(data);
         }
         try {
-            Envelope envelope = logFormat.decode(data);
-            if (envelope instanceof Envelope.OfEffects) {
+            EntryEnvelope envelope = logFormat.decode(data);
+            if (envelope instanceof EntryEnvelope.OfEffects) {
                 EffectEntry effect = EffectEntry.decode(data);
                 return effect instanceof EffectEntry.Keyed keyed
                         ? keyed + ": " + command(keyed.command())
                         : effect.toString();
             }
-            if (envelope instanceof Envelope.InSession command) {
+            if (envelope instanceof EntryEnvelope.InSession command) {
                 return command + ": " + command(command.payload());
             }
-            return envelope instanceof Envelope.Command command ? command(command.payload()) : envelope.toString();
+            return envelope instanceof EntryEnvelope.Command command ? command(command.payload()) : envelope.toString();
         } catch (MalformedException e) {
             return undecoded(data);
         }

@@ -1,8 +1,8 @@
 package dev.coracle.internal.inspect;
 
-import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.base.ClusterKinds;
 import dev.coracle.internal.directory.ClusterFile;
-import dev.coracle.internal.directory.StoredHost;
+import dev.coracle.internal.directory.HostDirectoryReader;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import dev.coracle.wal.WalContents;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public record LogFinder(Disk disk, @Nullable String group) {
     /** Processes a log that was found. */
     public interface Action {
-        void on(FoundLog found) throws StorageException, IOException;
+        void on(InspectedLog found) throws StorageException, IOException;
     }
 
     /** Runs an action on the log in a directory, and returns the exit status for the process. */
@@ -47,10 +47,10 @@ public record LogFinder(Disk disk, @Nullable String group) {
             try (WalContents contents = WalContents.read(disk, location.get())) {
                 contents.notes().forEach(notes);
                 ClusterFile file = ownFile(location.get(), notes);
-                action.on(new FoundLog(
+                action.on(new InspectedLog(
                         LogContents.of(location.get(), contents),
                         file,
-                        file == null ? Kinds.NONE : file.kind(),
+                        file == null ? ClusterKinds.NONE : file.kind(),
                         null,
                         null));
                 contents.damage()
@@ -64,13 +64,13 @@ public record LogFinder(Disk disk, @Nullable String group) {
     }
 
     private int readHost(Path directory, Consumer<String> notes, Action action) throws StorageException, IOException {
-        StoredHost host = StoredHost.read(disk, directory);
+        HostDirectoryReader host = HostDirectoryReader.read(disk, directory);
         notes.accept("found host " + directory);
         host.notes().forEach(notes);
         if (group == null) {
-            action.on(new FoundLog(host.root(), host.file(), Kinds.HOST, host, null));
+            action.on(new InspectedLog(host.root(), host.file(), ClusterKinds.HOST, host, null));
         } else if (host.groups().contains(group)) {
-            action.on(new FoundLog(
+            action.on(new InspectedLog(
                     host.log(group), host.file(), host.row(group).traits().kind(), host, group));
         } else {
             notes.accept("not a log: " + host.noSuchGroup(group));

@@ -1,12 +1,12 @@
 package dev.coracle.internal.inspect;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.base.ClusterKinds;
 import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.checkpoint.CheckpointStore;
+import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterFile;
-import dev.coracle.internal.directory.StoredHost;
-import dev.coracle.internal.state.SnapshotHead;
+import dev.coracle.internal.directory.HostDirectoryReader;
+import dev.coracle.internal.state.SnapshotHeader;
 import dev.coracle.internal.status.StatusJson;
 import dev.coracle.node.Disk;
 import dev.coracle.node.SnapshotStore;
@@ -41,7 +41,7 @@ public final class MetadataPrinter {
     }
 
     public static Head head(
-            Disk disk, FoundLog found, Function<InputStream, @Nullable String> summary, Consumer<String> notes) {
+            Disk disk, InspectedLog found, Function<InputStream, @Nullable String> summary, Consumer<String> notes) {
         ClusterFile file = found.file();
         SnapshotMetadata snapshot = found.log().snapshot();
         if (file == null || file.dialect() != Dialect.NATIVE || snapshot.index() == 0) {
@@ -49,10 +49,10 @@ public final class MetadataPrinter {
         }
         FileSnapshotStore snapshots =
                 FileSnapshotStore.forReading(disk, found.log().snapshots(), 0);
-        try (SnapshotStore.Source source =
-                CheckpointStore.forReading(disk, snapshots).open(0, new EntryId(snapshot.term(), snapshot.index()))) {
+        try (SnapshotStore.Source source = CheckpointSnapshotStore.forReading(disk, snapshots)
+                .open(0, new EntryId(snapshot.term(), snapshot.index()))) {
             InputStream data = source.data();
-            SnapshotHead head = SnapshotHead.read(data);
+            SnapshotHeader head = SnapshotHeader.read(data);
             return new Head(head.version(), head.checkpoint() ? null : summary.apply(data));
         } catch (StorageException | IOException e) {
             notes.accept("the newest snapshot cannot be read: " + e.getMessage());
@@ -60,11 +60,11 @@ public final class MetadataPrinter {
         }
     }
 
-    public static String text(FoundLog found, Head head, boolean raw, Consumer<String> notes)
+    public static String text(InspectedLog found, Head head, boolean raw, Consumer<String> notes)
             throws StorageException, IOException {
         LogContents contents = found.log();
         ClusterFile file = found.file();
-        StoredHost host = found.host();
+        HostDirectoryReader host = found.host();
         String group = found.group();
         StringBuilder text = new StringBuilder();
         if (file != null) {
@@ -72,8 +72,8 @@ public final class MetadataPrinter {
             if (group != null) {
                 line(text, "Group", group);
             }
-            if (!found.kind().equals(Kinds.NONE)) {
-                line(text, "Runs", Kinds.describe(found.kind()));
+            if (!found.kind().equals(ClusterKinds.NONE)) {
+                line(text, "Runs", ClusterKinds.describe(found.kind()));
             }
             if (!file.floor().isNone()) {
                 line(text, "Requires", file.floor().toString());
@@ -105,7 +105,7 @@ public final class MetadataPrinter {
                     });
         }
         if (head.state != null) {
-            line(text, "Its state", Texts.oneLine(head.state));
+            line(text, "Its state", StringEscaper.oneLine(head.state));
         }
         line(text, "First index", Long.toString(contents.firstIndex()));
         line(text, "Last index", contents.lastIndex() + ", term " + Long.toUnsignedString(contents.lastTerm()));
@@ -118,26 +118,29 @@ public final class MetadataPrinter {
         return text.toString();
     }
 
-    public static String json(FoundLog found, Head head, Consumer<String> notes) throws StorageException, IOException {
+    public static String json(InspectedLog found, Head head, Consumer<String> notes)
+            throws StorageException, IOException {
         LogContents contents = found.log();
         ClusterFile file = found.file();
-        StoredHost host = found.host();
+        HostDirectoryReader host = found.host();
         HardState state = contents.hardState();
         SnapshotMetadata snapshot = contents.snapshot();
         String node = file == null
                 ? ""
-                : "\"node_id\":" + Long.toUnsignedString(file.id()) + ",\"cluster\":" + Texts.quoted(file.clusterName())
-                        + ",";
-        String kind = found.kind().equals(Kinds.NONE) ? "" : ",\"kind\":" + Texts.quoted(found.kind());
+                : "\"node_id\":" + Long.toUnsignedString(file.id()) + ",\"cluster\":"
+                        + StringEscaper.quoted(file.clusterName()) + ",";
+        String kind = found.kind().equals(ClusterKinds.NONE) ? "" : ",\"kind\":" + StringEscaper.quoted(found.kind());
         String groups = host == null || found.group() != null
                 ? ""
-                : host.groups().stream().map(Texts::quoted).collect(Collectors.joining(",", ",\"groups\":[", "]"));
+                : host.groups().stream()
+                        .map(StringEscaper::quoted)
+                        .collect(Collectors.joining(",", ",\"groups\":[", "]"));
         return "{" + node + "\"hard_state\":{\"term\":" + Long.toUnsignedString(state.term()) + ",\"vote\":"
                 + Long.toUnsignedString(state.vote()) + ",\"commit\":" + state.commit() + "},\"conf_state\":"
                 + StatusJson.configuration(found.members(notes)) + ",\"snapshot\":{\"index\":"
                 + snapshot.index() + ",\"term\":" + Long.toUnsignedString(snapshot.term())
                 + (head.version == 0 ? "" : ",\"version\":" + head.version)
-                + (head.state == null ? "" : ",\"state\":" + Texts.quoted(head.state)) + ",\"conf_state\":"
+                + (head.state == null ? "" : ",\"state\":" + StringEscaper.quoted(head.state)) + ",\"conf_state\":"
                 + StatusJson.configuration(snapshot.confState()) + "},\"first_index\":" + contents.firstIndex()
                 + ",\"last_index\":" + contents.lastIndex() + ",\"last_term\":"
                 + Long.toUnsignedString(contents.lastTerm()) + kind + groups + "}\n";
@@ -152,7 +155,7 @@ public final class MetadataPrinter {
                 + file.state().name().toLowerCase(Locale.ROOT) + ", at " + file.address();
     }
 
-    private static String members(ConfState state, FoundLog found, boolean raw) {
+    private static String members(ConfState state, InspectedLog found, boolean raw) {
         StringBuilder text = new StringBuilder("voters ").append(ids(state.voters(), found, raw));
         text.append(", learners ").append(ids(state.learners(), found, raw));
         if (!state.votersOutgoing().isEmpty()) {
@@ -164,7 +167,7 @@ public final class MetadataPrinter {
     }
 
     /** Formats member IDs, adding each member's address if the cluster file has it. */
-    private static String ids(List<Long> ids, FoundLog found, boolean raw) {
+    private static String ids(List<Long> ids, InspectedLog found, boolean raw) {
         ClusterFile file = found.file();
         return ids.stream()
                 .map(id -> {

@@ -1,7 +1,7 @@
 package dev.coracle.internal.local;
 
-import dev.coracle.internal.application.ApplicationCode;
-import dev.coracle.internal.settings.EntryName;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.settings.ClusterEntryId;
 import dev.coracle.internal.state.CommandTracker;
 import dev.coracle.internal.state.DivergedException;
 import dev.coracle.internal.state.EffectHandler;
@@ -41,7 +41,7 @@ public final class FailureAdvice {
                             + " not take part any more, because other members rely on the lost entries: set the"
                             + " directory aside, remove the member, and let it join again with an empty one";
         }
-        return "an invariant is broken, or the state machine failed: " + ApplicationCode.describe(cause)
+        return "an invariant is broken, or the state machine failed: " + ApplicationCodeGuard.describe(cause)
                 + ". No acknowledged write is lost; find the cause before the node is started again,"
                 + " because it will read the same log. " + GUIDE;
     }
@@ -66,7 +66,7 @@ public final class FailureAdvice {
     /** Returns the advice for a disk-based state machine that could not access its files while applying a command. */
     public static String ofDisk(CommandTracker.Failed command) {
         return "the state machine could not use its files at entry " + command.index() + ": "
-                + ApplicationCode.describe(command.thrown())
+                + ApplicationCodeGuard.describe(command.thrown())
                 + ". A restart applies this entry again. It must not be skipped, since other members may have applied it";
     }
 
@@ -78,9 +78,9 @@ public final class FailureAdvice {
         Class<?> type = command.type();
         return "the state machine failed at entry " + command.index()
                 + (type == null ? ", a command of unknown type: " : ", a command of type " + type.getTypeName() + ": ")
-                + ApplicationCode.describe(command.thrown())
+                + ApplicationCodeGuard.describe(command.thrown())
                 + ". No acknowledged write is lost, but a restart applies this entry again. Deploy a fixed version; or, if"
                 + " no member has applied the entry and the service cannot wait, start every member with " + skipSetting
-                + " set to \"" + new EntryName(clusterId, command.index()) + "\". " + GUIDE;
+                + " set to \"" + new ClusterEntryId(clusterId, command.index()) + "\". " + GUIDE;
     }
 }

@@ -1,9 +1,9 @@
 package dev.coracle.internal.local;
 
 import dev.coracle.StateMachine;
-import dev.coracle.internal.checkpoint.DiskMachine;
-import dev.coracle.internal.effects.state.AgreementStore;
-import dev.coracle.internal.state.SkipFiles;
+import dev.coracle.internal.checkpoint.DiskStateMachineManager;
+import dev.coracle.internal.effects.state.MatchedDigestStore;
+import dev.coracle.internal.state.SkippedEntryFiles;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +19,8 @@ public interface GroupStorage {
      *     machine is disk-based
      * @param member the member's services for a disk-based state machine; otherwise unused
      */
-    Stores open(StateMachine<?, ?> machine, DiskMachine.Surroundings member) throws StorageException;
+    MemberStores open(StateMachine<?, ?> machine, DiskStateMachineManager.MemberServices member)
+            throws StorageException;
 
     /**
      * Records that the node is about to run and may therefore vote. Also deletes any data that an interrupted join has
@@ -27,11 +28,11 @@ public interface GroupStorage {
      *
      * @param term the term that the node has recovered from its log
      */
-    void markRunning(Stores stores, long term) throws StorageException;
+    void markRunning(MemberStores stores, long term) throws StorageException;
 
     /** Returns the files that record skipped entries, or null for an in-memory member. */
     @Nullable
-    SkipFiles skipFiles();
+    SkippedEntryFiles skipFiles();
 
     /** Returns whether the member has joined as a learner and still awaits its promotion to voter. */
     boolean awaitsVote();
@@ -52,7 +53,7 @@ public interface GroupStorage {
     void keepLockedUntil(CompletableFuture<?> released);
 
     /** Returns the store in which the member records that its effects have matched the log. */
-    AgreementStore agreements();
+    MatchedDigestStore agreements();
 
     /** Returns the free disk space in bytes, or -1 if unknown. May block. */
     long usableBytes();

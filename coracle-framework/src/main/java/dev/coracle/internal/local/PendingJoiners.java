@@ -11,10 +11,10 @@ public final class PendingJoiners {
     /** A joiner that awaits promotion and is unreachable for this long is assumed to have given up. */
     private static final long JOINER_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final GroupContacts contacts;
+    private final GroupAddressBook contacts;
     private final Set<Long> awaitingVote = ConcurrentHashMap.newKeySet();
 
-    public PendingJoiners(GroupContacts contacts) {
+    public PendingJoiners(GroupAddressBook contacts) {
         this.contacts = contacts;
     }
 

@@ -1,18 +1,18 @@
 package dev.coracle.internal.member;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.backup.LastBackup;
+import dev.coracle.internal.backup.LastBackupTracker;
 import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.effects.leader.Recipients;
-import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.effects.leader.RecipientDirectory;
+import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.membership.MembershipProtocol;
-import dev.coracle.internal.request.ForeignLeaders;
-import dev.coracle.internal.request.LeaderRules;
-import dev.coracle.internal.request.NewcomerCheck;
+import dev.coracle.internal.request.ForeignLeaderForwarder;
+import dev.coracle.internal.request.LeaderMembershipPolicy;
+import dev.coracle.internal.request.NewMemberCompatibilityCheck;
 import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.state.LogFormat;
-import dev.coracle.internal.status.HostedGroups;
+import dev.coracle.internal.status.HostedGroupsStatus;
 import dev.coracle.internal.version.GroupVersions;
 import dev.coracle.internal.version.RequireVersionTask;
 import dev.coracle.node.Transport;
@@ -27,7 +27,7 @@ import java.util.random.RandomGenerator;
  */
 public interface GroupContext {
     /** The parts of a group that depend on its dialect. */
-    record DialectRules(LogFormat format, LeaderRules leaderRules, ForeignLeaders foreignLeaders) {}
+    record DialectRules(LogFormat format, LeaderMembershipPolicy leaderRules, ForeignLeaderForwarder foreignLeaders) {}
 
     GroupIdentity identity();
 
@@ -44,7 +44,7 @@ public interface GroupContext {
 
     GroupStorage storage();
 
-    GroupContacts contacts();
+    GroupAddressBook contacts();
 
     /** Returns the caller for RPCs, which can be used once the port is open. The group does not close it. */
     Caller caller();
@@ -54,7 +54,7 @@ public interface GroupContext {
         return ResultDecoder.AT_ONCE;
     }
 
-    /** Returns the transport for Raft messages. Not called before {@link NodeStart#run}. */
+    /** Returns the transport for Raft messages. Not called before {@link NodeStarter#run}. */
     Transport transport();
 
     GroupVersions versions();
@@ -63,7 +63,7 @@ public interface GroupContext {
     RequireVersionTask.Leader versionRaise();
 
     /** Returns the version check for the nodes that this member adds while it is the leader. */
-    NewcomerCheck newcomers();
+    NewMemberCompatibilityCheck newcomers();
 
     /** Returns warnings that suggest that the cluster has been bootstrapped twice. */
     List<String> identityWarnings();
@@ -71,8 +71,8 @@ public interface GroupContext {
     List<String> certificateWarnings();
 
     /** Returns the other groups that this member's process runs. Not called before {@link GroupEngine#prepare}. */
-    default HostedGroups hostedGroups() {
-        return HostedGroups.NONE;
+    default HostedGroupsStatus hostedGroups() {
+        return HostedGroupsStatus.NONE;
     }
 
     /** Returns the root group's context if this is a hosted group, and otherwise empty. */
@@ -81,15 +81,15 @@ public interface GroupContext {
     }
 
     /** Returns the groups to which this group can send messages. */
-    default Recipients recipients() {
-        return Recipients.NONE;
+    default RecipientDirectory recipients() {
+        return RecipientDirectory.NONE;
     }
 
     /** Returns the time at which the member's certificate expires, or empty if it has no certificate. */
     Optional<Instant> certificateExpiry();
 
     /** Returns the tracker of the last backup, which refers to the whole cluster even for a hosted group. */
-    LastBackup lastBackup();
+    LastBackupTracker lastBackup();
 
     /** Disconnects the group from the network. Called at shutdown, after the node's threads have ended. */
     void disconnect();

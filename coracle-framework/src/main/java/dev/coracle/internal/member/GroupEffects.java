@@ -5,42 +5,42 @@ import dev.coracle.World;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.effects.leader.AddressBook;
-import dev.coracle.internal.effects.leader.Admission;
-import dev.coracle.internal.effects.leader.ApplierProbe;
-import dev.coracle.internal.effects.leader.BeginPolicy;
-import dev.coracle.internal.effects.leader.ChangeCheck;
-import dev.coracle.internal.effects.leader.ClockCheck;
-import dev.coracle.internal.effects.leader.ClockHandover;
-import dev.coracle.internal.effects.leader.ClockPeers;
-import dev.coracle.internal.effects.leader.Closure;
-import dev.coracle.internal.effects.leader.Control;
+import dev.coracle.internal.effects.leader.ClockComparisonPeers;
+import dev.coracle.internal.effects.leader.ClockSkewHandover;
+import dev.coracle.internal.effects.leader.ClockSkewMonitor;
 import dev.coracle.internal.effects.leader.DecisionLoop;
+import dev.coracle.internal.effects.leader.DeletionFence;
 import dev.coracle.internal.effects.leader.DigestLogger;
+import dev.coracle.internal.effects.leader.DueTimerProposer;
+import dev.coracle.internal.effects.leader.EffectActivationPolicy;
+import dev.coracle.internal.effects.leader.EffectAdmin;
+import dev.coracle.internal.effects.leader.EffectAdmission;
 import dev.coracle.internal.effects.leader.EffectLoop;
-import dev.coracle.internal.effects.leader.EffectReport;
+import dev.coracle.internal.effects.leader.EffectMemoryLimits;
+import dev.coracle.internal.effects.leader.EffectMismatchPoller;
+import dev.coracle.internal.effects.leader.EffectProposer;
+import dev.coracle.internal.effects.leader.EffectStatusReporter;
 import dev.coracle.internal.effects.leader.EffectThread;
-import dev.coracle.internal.effects.leader.EntryClock;
-import dev.coracle.internal.effects.leader.Gaps;
-import dev.coracle.internal.effects.leader.KeyAccounting;
-import dev.coracle.internal.effects.leader.KeyExpiry;
-import dev.coracle.internal.effects.leader.Limits;
-import dev.coracle.internal.effects.leader.LogVersion;
-import dev.coracle.internal.effects.leader.MessageIntake;
+import dev.coracle.internal.effects.leader.EntryTimestampClock;
+import dev.coracle.internal.effects.leader.EventBatchSender;
+import dev.coracle.internal.effects.leader.IdempotencyKeyAccounting;
+import dev.coracle.internal.effects.leader.IdempotencyKeyExpirer;
+import dev.coracle.internal.effects.leader.IncomingMessageHandler;
+import dev.coracle.internal.effects.leader.MessageGapTracker;
 import dev.coracle.internal.effects.leader.MessageSender;
 import dev.coracle.internal.effects.leader.OutboxDispatcher;
-import dev.coracle.internal.effects.leader.Pacer;
-import dev.coracle.internal.effects.leader.Proposals;
-import dev.coracle.internal.effects.leader.Publishers;
-import dev.coracle.internal.effects.leader.ReceiptCheck;
-import dev.coracle.internal.effects.leader.TimerFiring;
-import dev.coracle.internal.effects.state.EffectRules;
+import dev.coracle.internal.effects.leader.ProposalThrottle;
+import dev.coracle.internal.effects.leader.RecipientResolver;
+import dev.coracle.internal.effects.leader.RequiredVersionLogger;
+import dev.coracle.internal.effects.leader.SenderReceiptSync;
+import dev.coracle.internal.effects.leader.StateMachineLivenessProbe;
+import dev.coracle.internal.effects.state.EffectEntryApplier;
 import dev.coracle.internal.effects.state.EffectState;
-import dev.coracle.internal.local.MemberView;
-import dev.coracle.internal.local.NodeSlot;
-import dev.coracle.internal.request.TaskContext;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.local.MembershipView;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.CommandTracker;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.version.VersionGate;
@@ -54,61 +54,61 @@ import org.jspecify.annotations.Nullable;
  * uses no effects starts no thread for them.
  */
 public final class GroupEffects implements AutoCloseable {
-    final Admission admission;
-    final AddressBook addresses;
-    final MessageIntake<?> intake;
+    final EffectAdmission admission;
+    final RecipientResolver addresses;
+    final IncomingMessageHandler<?> intake;
     private final EffectLoop work;
-    final ClockCheck clocks;
-    final ChangeCheck changes;
+    final ClockSkewMonitor clocks;
+    final EffectMismatchPoller changes;
 
     /** The loop that runs calls on the leader, or null unless the state machine is a {@link DecidingStateMachine}. */
     private final @Nullable DecisionLoop<?, ?> decisions;
 
     private final EffectState state;
-    private final Limits limits;
+    private final EffectMemoryLimits limits;
     private final EffectThread worker;
-    private final EffectReport report;
+    private final EffectStatusReporter report;
 
-    private final Control control;
+    private final EffectAdmin control;
 
     <C, R extends @Nullable Object> GroupEffects(
-            Settings<C, R, ?> settings,
-            EffectRules<?, ?> rules,
+            MemberConfiguration<C, R, ?> settings,
+            EffectEntryApplier<?, ?> rules,
             Supplier<Membership> membership,
             CommandTracker tracker,
             MemberResources resources,
-            NodeSlot node,
+            RaftNodeHolder node,
             GroupContext context,
-            MemberView view,
+            MembershipView view,
             VersionGate gate,
-            Supplier<@Nullable TaskContext> tasks) {
+            Supplier<@Nullable LeaderTaskContext> tasks) {
         GroupIdentity identity = context.identity();
-        Supplier<Version> logged = () -> membership.get().table().required();
-        EntryClock clock = new EntryClock(node, resources.timing, resources.timer);
-        Proposals proposals = new Proposals(node, resources.timing, clock);
+        Supplier<CompatibilityVersion> logged = () -> membership.get().table().required();
+        EntryTimestampClock clock = new EntryTimestampClock(node, resources.timing, resources.timer);
+        EffectProposer proposals = new EffectProposer(node, resources.timing, clock);
         state = rules.state();
-        limits = new Limits(state, settings, resources.threads.heap());
+        limits = new EffectMemoryLimits(state, settings, resources.threads.heap());
         worker = new EffectThread(() -> resources
                 .threads
                 .forPurpose(World.Purpose.TIMERS)
                 .worker("coracle-timer-effects-" + Long.toUnsignedString(node.id()), resources.lifecycle::fail));
-        Pacer pacer = new Pacer(limits, proposals, worker, resources.log);
+        ProposalThrottle pacer = new ProposalThrottle(limits, proposals, worker, resources.log);
 
-        Closure closure = new Closure(state, proposals, identity.clusterId());
-        LogVersion version =
-                new LogVersion(state, settings, logged, context.versions(), gate, proposals, resources.timer, worker);
-        BeginPolicy beginPolicy = new BeginPolicy(
+        DeletionFence closure = new DeletionFence(state, proposals, identity.clusterId());
+        RequiredVersionLogger version = new RequiredVersionLogger(
+                state, settings, logged, context.versions(), gate, proposals, resources.timer, worker);
+        EffectActivationPolicy beginPolicy = new EffectActivationPolicy(
                 rules, settings, identity, proposals, resources.timer, gate, context.versions(), version);
-        addresses = new AddressBook(state, context.recipients(), proposals, worker, identity.clusterId());
-        Gaps gaps = new Gaps(state, addresses, proposals);
+        addresses = new RecipientResolver(state, context.recipients(), proposals, worker, identity.clusterId());
+        MessageGapTracker gaps = new MessageGapTracker(state, addresses, proposals);
         OutboxDispatcher dispatcher = new OutboxDispatcher(
                 state,
-                new Publishers(settings, resources.threads::publishers, identity.clusterId()),
+                new EventBatchSender(settings, resources.threads::publishers, identity.clusterId()),
                 new MessageSender(addresses, gaps, proposals, gate, limits),
                 proposals,
                 worker,
                 resources.log);
-        changes = new ChangeCheck(
+        changes = new EffectMismatchPoller(
                 rules.detector(),
                 membership,
                 context.contacts(),
@@ -121,15 +121,15 @@ public final class GroupEffects implements AutoCloseable {
                 beginPolicy,
                 addresses,
                 dispatcher,
-                new TimerFiring(state, closure, limits, pacer, proposals, worker),
+                new DueTimerProposer(state, closure, limits, pacer, proposals, worker),
                 version,
                 changes,
                 new DigestLogger(state, settings.deciding() != null, settings.applicationVersion, proposals, worker),
-                new KeyExpiry(state, proposals, worker),
+                new IdempotencyKeyExpirer(state, proposals, worker),
                 proposals,
                 worker);
         DecidingStateMachine<C, R> deciding = settings.deciding();
-        report = new EffectReport(
+        report = new EffectStatusReporter(
                 state, limits, dispatcher, proposals, gaps, deciding, settings.group, identity.clusterId());
         decisions = deciding == null
                 ? null
@@ -142,22 +142,23 @@ public final class GroupEffects implements AutoCloseable {
                                 limits,
                                 report,
                                 () -> logged.get().max(gate.required()),
-                                new ApplierProbe(view::members, context.caller(), proposals)),
+                                new StateMachineLivenessProbe(view::members, context.caller(), proposals)),
                         tracker,
                         proposals,
                         worker,
                         resources.lifecycle::fail);
-        clocks = new ClockCheck(
+        clocks = new ClockSkewMonitor(
                 proposals,
-                new ClockPeers(
+                new ClockComparisonPeers(
                         view::members,
                         context.caller(),
-                        context.hostContext().map(hosts -> new ClockPeers.Hosts(hosts.contacts(), hosts.caller()))),
+                        context.hostContext()
+                                .map(hosts -> new ClockComparisonPeers.Hosts(hosts.contacts(), hosts.caller()))),
                 resources.timer,
-                new ClockHandover(tasks, resources.log),
+                new ClockSkewHandover(tasks, resources.log),
                 this::wake);
         clock.checkBy(clocks::begin);
-        admission = new Admission(
+        admission = new EffectAdmission(
                 state,
                 beginPolicy,
                 closure,
@@ -167,11 +168,12 @@ public final class GroupEffects implements AutoCloseable {
                 settings,
                 context.dialect().format(),
                 proposals);
-        ReceiptCheck receipts = new ReceiptCheck(state, addresses, proposals, work::readyTerm);
-        intake = new MessageIntake<>(
+        SenderReceiptSync receipts = new SenderReceiptSync(state, addresses, proposals, work::readyTerm);
+        intake = new IncomingMessageHandler<>(
                 settings, state, beginPolicy, addresses, receipts, closure, limits, pacer, report, proposals);
-        control = new Control(state, report, beginPolicy, gaps, closure, proposals, this::wake, identity.clusterId());
-        KeyAccounting keyAccounting = new KeyAccounting(limits, worker, resources.timing);
+        control =
+                new EffectAdmin(state, report, beginPolicy, gaps, closure, proposals, this::wake, identity.clusterId());
+        IdempotencyKeyAccounting keyAccounting = new IdempotencyKeyAccounting(limits, worker, resources.timing);
         state.onUnrecorded(work::wake);
         state.onChange(growthBytes -> {
             if (decisions == null) {
@@ -236,7 +238,7 @@ public final class GroupEffects implements AutoCloseable {
         return state;
     }
 
-    public Control control() {
+    public EffectAdmin control() {
         return control;
     }
 

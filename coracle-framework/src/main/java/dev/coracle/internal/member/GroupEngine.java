@@ -7,54 +7,54 @@ import dev.coracle.StopReason;
 import dev.coracle.WarningSource;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.application.GuardedWarnings;
-import dev.coracle.internal.application.MachineUse;
+import dev.coracle.internal.application.GuardedWarningSource;
+import dev.coracle.internal.application.ReusableStateMachineWrapper;
 import dev.coracle.internal.backup.BackupSource;
-import dev.coracle.internal.backup.CutSource;
-import dev.coracle.internal.backup.RequiringSource;
+import dev.coracle.internal.backup.ConsistentBackupSource;
 import dev.coracle.internal.backup.SnapshotTaker;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.checkpoint.DiskMachine;
+import dev.coracle.internal.backup.VersionedSnapshotSource;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.checkpoint.DiskStateMachineManager;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.QueryRunner;
-import dev.coracle.internal.effects.leader.ChangeCheck;
-import dev.coracle.internal.effects.state.EffectRules;
+import dev.coracle.internal.effects.leader.EffectMismatchPoller;
+import dev.coracle.internal.effects.state.EffectEntryApplier;
 import dev.coracle.internal.future.CallbackDispatcher;
-import dev.coracle.internal.local.GroupContacts;
-import dev.coracle.internal.local.Lifecycle;
-import dev.coracle.internal.local.MemberView;
-import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.local.MemberStores;
+import dev.coracle.internal.local.MembershipView;
 import dev.coracle.internal.local.PendingJoiners;
-import dev.coracle.internal.local.Stores;
-import dev.coracle.internal.membership.Departure;
-import dev.coracle.internal.membership.Leadership;
-import dev.coracle.internal.membership.Promotion;
-import dev.coracle.internal.read.Reads;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.membership.LeadershipHandover;
+import dev.coracle.internal.membership.LearnerPromoter;
+import dev.coracle.internal.membership.MemberRemovalHandler;
+import dev.coracle.internal.read.LocalReadService;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.MemberRoute;
-import dev.coracle.internal.request.ParkedAttempts;
-import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.ParkedRequests;
+import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.request.RequestTraces;
-import dev.coracle.internal.request.Route;
-import dev.coracle.internal.request.TaskContext;
 import dev.coracle.internal.route.LocalCaller;
-import dev.coracle.internal.route.MemberLocator;
-import dev.coracle.internal.route.Peers;
+import dev.coracle.internal.route.MemberLeaderLocator;
+import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RemoteRoute;
-import dev.coracle.internal.route.Sender;
-import dev.coracle.internal.settings.EntryName;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.route.SenderContext;
+import dev.coracle.internal.settings.ClusterEntryId;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.LogFormat;
-import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.status.ActivityCounters;
-import dev.coracle.internal.status.LocalStatus;
-import dev.coracle.internal.status.ReportCollector;
-import dev.coracle.internal.status.TransferTracker;
-import dev.coracle.internal.verify.LocalDigest;
-import dev.coracle.internal.verify.Verifier;
+import dev.coracle.internal.status.MemberReportCollector;
+import dev.coracle.internal.status.MemberStatusProvider;
+import dev.coracle.internal.status.SnapshotTransferTracker;
+import dev.coracle.internal.verify.ClusterStateVerifier;
+import dev.coracle.internal.verify.LocalStateDigester;
 import dev.coracle.internal.version.VersionGate;
-import dev.coracle.internal.world.Waits;
+import dev.coracle.internal.world.BlockingWaits;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.CallHandler;
@@ -69,77 +69,78 @@ import org.jspecify.annotations.Nullable;
 /**
  * Assembles and stops one member of a group. This class passes each component its collaborators, so no component
  * references the engine. To start the member, its process calls {@link #prepare}, gives the {@link #replica} its
- * initial membership, and runs the {@link NodeStart}.
+ * initial membership, and runs the {@link NodeStarter}.
  */
 public final class GroupEngine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
-    private final Settings<C, R, S> settings;
+    private final MemberConfiguration<C, R, S> settings;
     private final MemberResources resources;
-    private final NodeSlot node;
+    private final RaftNodeHolder node;
     private final GroupContext context;
 
-    private final MachineUse<C, R> machine;
-    private final Stores stores;
-    private final TransferTracker transfers;
-    private final Replica<C, R> replica;
-    private final MemberView view;
+    private final ReusableStateMachineWrapper<C, R> machine;
+    private final MemberStores stores;
+    private final SnapshotTransferTracker transfers;
+    private final ReplicatedState<C, R> replica;
+    private final MembershipView view;
     private final PendingJoiners joiners;
 
     private final MemberRoute route;
-    private final PendingRequests requests;
+    private final PendingRequestTracker requests;
     private final VersionGate gate;
-    private final EffectRules<C, R> rules;
+    private final EffectEntryApplier<C, R> rules;
     private final GroupEffects effects;
     private final CommandSender<C, R> commands;
     private final QueryRunner<C, R> queries;
-    private final Reads<S> reads;
+    private final LocalReadService<S> reads;
 
-    private final Leadership leadership;
-    private final Departure departure;
-    private final LocalStatus status;
-    private final ReportCollector reports;
+    private final LeadershipHandover leadership;
+    private final MemberRemovalHandler departure;
+    private final MemberStatusProvider status;
+    private final MemberReportCollector reports;
     private final SnapshotTaker snapshots;
     private final BackupSource backups;
-    private final LocalDigest digest;
+    private final LocalStateDigester digest;
 
-    private final GroupCalls calls;
+    private final GroupCallDispatcher calls;
     private final GroupObserver observer;
 
     /** The route for queries, which are retried more cautiously than the tasks on {@link #route}. */
-    private final Route queryRoute;
+    private final LeaderRoute queryRoute;
 
     /**
      * The context for leader tasks, created at its first use. A race is harmless, because all threads would create
      * equal instances.
      */
-    private volatile @Nullable TaskContext taskContext;
+    private volatile @Nullable LeaderTaskContext taskContext;
 
     /** Reads the log for backups. Set by {@link #prepare}. */
-    private volatile CutSource.@Nullable Log log;
+    private volatile ConsistentBackupSource.@Nullable Log log;
 
     /** Opens the snapshots and assembles the components. Nothing runs yet. */
-    public GroupEngine(Settings<C, R, S> settings, MemberResources resources, NodeSlot node, GroupContext context)
+    public GroupEngine(
+            MemberConfiguration<C, R, S> settings, MemberResources resources, RaftNodeHolder node, GroupContext context)
             throws StorageException {
         this.settings = settings;
         this.resources = resources;
         this.node = node;
         this.context = context;
-        Lifecycle lifecycle = resources.lifecycle;
+        MemberLifecycle lifecycle = resources.lifecycle;
         World.Threads threads = resources.threads;
         World.Worker worker = resources.worker;
         RequestTimer timer = resources.timer;
-        Timing timing = resources.timing;
-        GroupContacts contacts = context.contacts();
+        MemberTiming timing = resources.timing;
+        GroupAddressBook contacts = context.contacts();
         ActivityCounters counters = new ActivityCounters();
 
-        machine = new MachineUse<>(settings.machine, settings.applied);
-        DiskPeers others = new DiskPeers(node, context.versions(), this::reports, timing);
-        DiskMachine.Surroundings surroundings = new DiskMachine.Surroundings(
+        machine = new ReusableStateMachineWrapper<>(settings.machine, settings.applied);
+        ReportedPeerStorageView others = new ReportedPeerStorageView(node, context.versions(), this::reports, timing);
+        DiskStateMachineManager.MemberServices surroundings = new DiskStateMachineManager.MemberServices(
                 lifecycle::fail, resources.backupWorker, timing.electionNanos(), others, resources.log);
         stores = context.storage().open(machine, surroundings);
-        transfers = new TransferTracker(stores.streams());
-        rules = new EffectRules<>(settings, context.storage().agreements());
+        transfers = new SnapshotTransferTracker(stores.streams());
+        rules = new EffectEntryApplier<>(settings, context.storage().agreements());
         replica = newReplica(context.dialect().format());
-        view = new MemberView(node, replica, contacts);
+        view = new MembershipView(node, replica, contacts);
         joiners = new PendingJoiners(contacts);
 
         route = new MemberRoute(
@@ -150,10 +151,10 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 timing,
                 threads.codecs(),
                 context.results());
-        requests = new PendingRequests(
-                new MemberOrigin(route, resources.callbacks, node, view, counters, !settings.group.isEmpty()),
+        requests = new PendingRequestTracker(
+                new MemberRequestOrigin(route, resources.callbacks, node, view, counters, !settings.group.isEmpty()),
                 settings.maxPendingBytes,
-                settings.budgets.openPending(settings.maxEntryBytes + PendingRequests.REQUEST_OVERHEAD_BYTES),
+                settings.budgets.openPending(settings.maxEntryBytes + PendingRequestTracker.REQUEST_OVERHEAD_BYTES),
                 settings.requestTimeout,
                 settings.isHost() ? RequestTraces.NONE : new RequestTraces(settings.requestObserver, settings.group));
         gate = VersionGate.ofMember(route, context.versionRaise(), context.versions());
@@ -170,23 +171,23 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 this::taskContext);
         commands = newCommands();
         queries = new QueryRunner<>(settings.machine, settings.commands, route, node, timing.electionNanos());
-        reads = new Reads<>(settings.machine, node, requests, view, context.caller(), timer, timing);
+        reads = new LocalReadService<>(settings.machine, node, requests, view, context.caller(), timer, timing);
 
-        leadership = new Leadership(node, replica, this::taskContext, resources.log, timing);
-        departure = new Departure(node.id(), context.storage(), lifecycle, route, worker, timer, timing);
+        leadership = new LeadershipHandover(node, replica, this::taskContext, resources.log, timing);
+        departure = new MemberRemovalHandler(node.id(), context.storage(), lifecycle, route, worker, timer, timing);
         status = newStatus(counters);
-        reports = new ReportCollector(status, context.caller(), worker, timer, timing);
+        reports = new MemberReportCollector(status, context.caller(), worker, timer, timing);
         snapshots = new SnapshotTaker(
                 this::taskContext, view::members, route, settings.requestTimeout, timing.electionNanos());
         backups = new BackupSource(
                 snapshots,
-                snapshot -> RequiringSource.of(
+                snapshot -> VersionedSnapshotSource.of(
                         stores.openSnapshot(snapshot), context.versions().required(), replica.required()),
                 context.identity(),
                 contacts::ownAddress,
                 timing.clock(),
                 resources.backupWorker);
-        digest = new LocalDigest(
+        digest = new LocalStateDigester(
                 node.id(),
                 resources.log,
                 replica::pinDigest,
@@ -197,7 +198,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 timing);
         replica.onMark(digest::onMark);
 
-        TaskHandler<C, R> tasks = new TaskHandler<>(
+        LeaderTaskHandler<C, R> tasks = new LeaderTaskHandler<>(
                 settings,
                 replica.format(),
                 node,
@@ -208,7 +209,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 effects.<C, R>decisions(),
                 effects.intake,
                 effects.control());
-        calls = new GroupCalls(
+        calls = new GroupCallDispatcher(
                 context.identity(),
                 node,
                 view,
@@ -220,12 +221,16 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 effects.changes,
                 worker,
                 timing);
-        Sender sender = Sender.of(node, timer, timing, settings.repeatLostQueries, threads.codecs());
+        SenderContext sender = SenderContext.of(node, timer, timing, settings.repeatLostQueries, threads.codecs());
         CallHandler own = calls::handle;
         queryRoute = new RemoteRoute(
                 sender,
-                new MemberLocator(node, contacts, new Peers(sender, context.caller()), new LocalCaller(() -> own)),
-                new ParkedAttempts(),
+                new MemberLeaderLocator(
+                        node,
+                        contacts,
+                        new MonitoredPeerRegistry(sender, context.caller()),
+                        new LocalCaller(() -> own)),
+                new ParkedRequests(),
                 context.results(),
                 RemoteRoute.Limit.NONE);
 
@@ -249,13 +254,13 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 ? commands.query(queryRoute, question, timeout, mayWait)
                 : requests.failed(
                         RequestObserver.Kind.QUERY,
-                        requests.exception(
-                                Replies.refused("a cluster of raft-rs's dialect has no queries; use read instead")));
+                        requests.exception(ReplyCallbacks.refused(
+                                "a cluster of raft-rs's dialect has no queries; use read instead")));
     }
 
-    private Replica<C, R> newReplica(LogFormat format) {
+    private ReplicatedState<C, R> newReplica(LogFormat format) {
         Function<? super S, String> stateText = settings.snapshotFormatter;
-        return new Replica<>(
+        return new ReplicatedState<>(
                 machine,
                 stores.machine(),
                 settings.commands,
@@ -285,11 +290,11 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 gate);
     }
 
-    private LocalStatus newStatus(ActivityCounters counters) {
+    private MemberStatusProvider newStatus(ActivityCounters counters) {
         WarningSource machineStatus = settings.machine instanceof WarningSource source
-                ? new GuardedWarnings(source, resources.log)
+                ? new GuardedWarningSource(source, resources.log)
                 : List::of;
-        return new LocalStatus(
+        return new MemberStatusProvider(
                 node,
                 view,
                 context.storage(),
@@ -309,7 +314,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                         .toList(),
                 context::hostedGroups,
                 () -> context.protocol().lacksVote(),
-                () -> effects.changes.isUnready() ? ChangeCheck.UNREADY : "",
+                () -> effects.changes.isUnready() ? EffectMismatchPoller.UNREADY : "",
                 resources.threads.heap(),
                 replica::sessionBytes,
                 resources.timing,
@@ -317,8 +322,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     }
 
     /** Returns the context for leader tasks, or null until the node is running. */
-    public @Nullable TaskContext taskContext() {
-        TaskContext known = taskContext;
+    public @Nullable LeaderTaskContext taskContext() {
+        LeaderTaskContext known = taskContext;
         if (known != null) {
             return known;
         }
@@ -326,7 +331,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         if (running == null) {
             return null;
         }
-        taskContext = new TaskContext(
+        taskContext = new LeaderTaskContext(
                 running,
                 replica,
                 context.dialect().leaderRules(),
@@ -347,8 +352,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
      * Creates the component that requests this member's promotion to voter, starting {@code delayNanos} after it has
      * become a learner.
      */
-    public Promotion newPromotion(long delayNanos) {
-        return new Promotion(
+    public LearnerPromoter newPromotion(long delayNanos) {
+        return new LearnerPromoter(
                 node,
                 replica,
                 route,
@@ -362,9 +367,9 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     }
 
     /** Sets the shutdown order, and returns the object that starts the node. Called once, before any RPC can arrive. */
-    public NodeStart prepare() throws StartException {
-        Lifecycle lifecycle = resources.lifecycle;
-        Timing timing = resources.timing;
+    public NodeStarter prepare() throws StartException {
+        MemberLifecycle lifecycle = resources.lifecycle;
+        MemberTiming timing = resources.timing;
         resources.listeners.watch(view);
         NodeRunner runner = new NodeRunner(
                 settings,
@@ -394,11 +399,11 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                         context::closeBackups,
                         digest::close,
                         runner::releaseMachine));
-        for (EntryName entry : settings.skippedEntries) {
+        for (ClusterEntryId entry : settings.skippedEntries) {
             replica.skips()
                     .add(settings.name("skipEntry"), entry, context.identity().clusterId());
         }
-        return new NodeStart(
+        return new NodeStarter(
                 runner, node, replica, machine, rules::mayPin, lifecycle, resources.worker, timing, resources.threads);
     }
 
@@ -408,7 +413,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
 
     /** Transfers leadership if necessary, stops the member, and waits until it has stopped. */
     public void close() {
-        Waits.uninterruptibly(resources.threads, leadership.handOver());
+        BlockingWaits.uninterruptibly(resources.threads, leadership.handOver());
         resources.close("it was closed");
     }
 
@@ -420,11 +425,11 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         return resources.stoppedForApplication;
     }
 
-    public Verifier newVerifier(long deadlineNanos) {
-        return new Verifier(requests, context.caller(), digest, 0, deadlineNanos);
+    public ClusterStateVerifier newVerifier(long deadlineNanos) {
+        return new ClusterStateVerifier(requests, context.caller(), digest, 0, deadlineNanos);
     }
 
-    public Settings<C, R, S> settings() {
+    public MemberConfiguration<C, R, S> settings() {
         return settings;
     }
 
@@ -436,19 +441,19 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         return context;
     }
 
-    public NodeSlot node() {
+    public RaftNodeHolder node() {
         return node;
     }
 
-    public TransferTracker transfers() {
+    public SnapshotTransferTracker transfers() {
         return transfers;
     }
 
-    public Replica<C, R> replica() {
+    public ReplicatedState<C, R> replica() {
         return replica;
     }
 
-    public MemberView view() {
+    public MembershipView view() {
         return view;
     }
 
@@ -456,7 +461,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         return route;
     }
 
-    public PendingRequests requests() {
+    public PendingRequestTracker requests() {
         return requests;
     }
 
@@ -473,8 +478,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     }
 
     /** Returns this replica's source for a backup that is consistent across a host's groups. */
-    public CutSource cutSource(Runnable releaseFiles) {
-        return new CutSource(
+    public ConsistentBackupSource cutSource(Runnable releaseFiles) {
+        return new ConsistentBackupSource(
                 backups,
                 replica.logHolds(),
                 rules.state(),
@@ -487,23 +492,23 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 releaseFiles);
     }
 
-    public Reads<S> reads() {
+    public LocalReadService<S> reads() {
         return reads;
     }
 
-    public Leadership leadership() {
+    public LeadershipHandover leadership() {
         return leadership;
     }
 
-    public Departure departure() {
+    public MemberRemovalHandler departure() {
         return departure;
     }
 
-    public LocalStatus status() {
+    public MemberStatusProvider status() {
         return status;
     }
 
-    public ReportCollector reports() {
+    public MemberReportCollector reports() {
         return reports;
     }
 
@@ -515,7 +520,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         return backups;
     }
 
-    public GroupCalls calls() {
+    public GroupCallDispatcher calls() {
         return calls;
     }
 

@@ -1,14 +1,14 @@
 package dev.coracle.internal.member;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.MemberLog;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.command.QueryRunner;
-import dev.coracle.internal.local.NodeSlot;
 import dev.coracle.internal.local.PendingJoiners;
+import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.membership.MembershipProtocol;
-import dev.coracle.internal.request.Route;
+import dev.coracle.internal.request.LeaderRoute;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.ActivityCounters;
 import dev.coracle.node.Clock;
@@ -22,17 +22,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Forwards a group's changes of role, leader and membership to the components that depend on them. */
 public final class GroupObserver implements RaftObserver {
-    private final NodeSlot node;
+    private final RaftNodeHolder node;
     private final ActivityCounters counters;
     private final Supplier<MembershipProtocol> protocol;
-    private final Route route;
+    private final LeaderRoute route;
     private final QueryRunner<?, ?> queries;
     private final GroupEffects effects;
     private final PendingJoiners joiners;
     private final ListenerNotifier listeners;
     private final World.Worker worker;
     private final Clock clock;
-    private final MemberLog log;
+    private final MemberLogger log;
 
     /** The last applied configuration. Applier thread only. */
     private ConfState configuration = Membership.NONE.configuration();
@@ -44,17 +44,17 @@ public final class GroupObserver implements RaftObserver {
     private final AtomicReference<@Nullable Membership> replayed = new AtomicReference<>();
 
     GroupObserver(
-            NodeSlot node,
+            RaftNodeHolder node,
             ActivityCounters counters,
             Supplier<MembershipProtocol> protocol,
-            Route route,
+            LeaderRoute route,
             QueryRunner<?, ?> queries,
             GroupEffects effects,
             PendingJoiners joiners,
             ListenerNotifier listeners,
             World.Worker worker,
             Clock clock,
-            MemberLog log) {
+            MemberLogger log) {
         this.log = log;
         this.node = node;
         this.counters = counters;
@@ -85,11 +85,11 @@ public final class GroupObserver implements RaftObserver {
         worker.execute(() -> {
             long id = node.id();
             if (leader == RawNode.NONE) {
-                log.event("{} knows no leader in term {}", Ids.nameOf(id), term);
+                log.event("{} knows no leader in term {}", MemberIds.nameOf(id), term);
             } else if (leader == id) {
-                log.event("{} leads in term {}", Ids.nameOf(id), term);
+                log.event("{} leads in term {}", MemberIds.nameOf(id), term);
             } else {
-                log.event("{} follows {} in term {}", Ids.nameOf(id), Ids.nameOf(leader), term);
+                log.event("{} follows {} in term {}", MemberIds.nameOf(id), MemberIds.nameOf(leader), term);
             }
             listeners.leaderChanged(node, leader, term);
             if (leader != RawNode.NONE) {
@@ -118,19 +118,19 @@ public final class GroupObserver implements RaftObserver {
     private void logMembers(Membership current) {
         if (!node.wasRecovered(current.index())) {
             replayed.set(null);
-            log.event("{}: members: {}", Ids.nameOf(node.id()), current.text());
+            log.event("{}: members: {}", MemberIds.nameOf(node.id()), current.text());
         } else if (log.group().isEmpty() && replayed.getAndSet(current) == null) {
             node.readAt(
                     node.recoveredCommit(),
                     clock.nanoTime() + Long.MAX_VALUE / 2,
-                    Replies.of(index -> logReplayedMembers(), stopped -> {}));
+                    ReplyCallbacks.of(index -> logReplayedMembers(), stopped -> {}));
         }
     }
 
     private void logReplayedMembers() {
         Membership last = replayed.getAndSet(null);
         if (last != null) {
-            log.event("{}: members: {}", Ids.nameOf(node.id()), last.text());
+            log.event("{}: members: {}", MemberIds.nameOf(node.id()), last.text());
         }
     }
 }

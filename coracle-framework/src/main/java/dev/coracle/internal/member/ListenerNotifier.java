@@ -4,12 +4,12 @@ import dev.coracle.Member;
 import dev.coracle.RaftListener;
 import dev.coracle.StopReason;
 import dev.coracle.World;
-import dev.coracle.internal.application.ApplicationCode;
-import dev.coracle.internal.base.MemberLog;
-import dev.coracle.internal.local.Lifecycle;
-import dev.coracle.internal.local.MemberView;
-import dev.coracle.internal.local.NodeSlot;
-import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.local.MembershipView;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -24,15 +24,15 @@ import org.jspecify.annotations.Nullable;
  * state is reported, so events do not queue up behind a slow listener. Does nothing without listeners.
  */
 final class ListenerNotifier {
-    private final Lifecycle lifecycle;
+    private final MemberLifecycle lifecycle;
     private final World.Worker retryWorker;
-    private final Timing timing;
-    private final MemberLog log;
+    private final MemberTiming timing;
+    private final MemberLogger log;
     private final List<RaftListener> listeners;
     private final World.@Nullable Worker worker;
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
-    private volatile @Nullable MemberView view;
+    private volatile @Nullable MembershipView view;
 
     /**
      * The term in which this member is the leader, as last reported by the node's loop, or 0 if it is not the leader.
@@ -49,10 +49,10 @@ final class ListenerNotifier {
     private boolean notifiedStop;
 
     ListenerNotifier(
-            MemberLog log,
-            Lifecycle lifecycle,
+            MemberLogger log,
+            MemberLifecycle lifecycle,
             World.Worker retryWorker,
-            Timing timing,
+            MemberTiming timing,
             List<RaftListener> listeners,
             World.Threads threads,
             String name) {
@@ -67,12 +67,12 @@ final class ListenerNotifier {
     }
 
     /** Sets the source of the leader and the members. Never called if the start fails early. */
-    void watch(MemberView members) {
+    void watch(MembershipView members) {
         view = members;
     }
 
     /** Handles a change of leader, including a change to no known leader. */
-    void leaderChanged(NodeSlot node, long leader, long term) {
+    void leaderChanged(RaftNodeHolder node, long leader, long term) {
         if (worker == null) {
             return;
         }
@@ -84,7 +84,7 @@ final class ListenerNotifier {
     }
 
     /** Retries a linearizable read until earlier terms' entries are applied, or leadership of the term is lost. */
-    private void awaitReady(NodeSlot node, long term) {
+    private void awaitReady(RaftNodeHolder node, long term) {
         RaftNode running = node.get();
         if (running == null || leadingTerm != term) {
             return;
@@ -124,7 +124,7 @@ final class ListenerNotifier {
             long lost = notifiedTerm;
             fire(listener -> listener.onLeadershipLost(lost));
         }
-        MemberView current = stopReason == null ? view : null;
+        MembershipView current = stopReason == null ? view : null;
         Optional<Member> leader = current != null ? current.leaderMember() : Optional.empty();
         if (!leader.equals(notifiedLeader)) {
             notifiedLeader = leader;
@@ -162,8 +162,8 @@ final class ListenerNotifier {
     private void fire(Consumer<RaftListener> event) {
         for (RaftListener listener : listeners) {
             try {
-                ApplicationCode.run(event, listener);
-            } catch (ApplicationCode.FailedException e) {
+                ApplicationCodeGuard.run(event, listener);
+            } catch (ApplicationCodeGuard.FailedException e) {
                 e.log(log.named("a listener threw; the member continues"));
             }
         }

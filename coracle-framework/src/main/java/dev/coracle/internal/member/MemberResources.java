@@ -2,15 +2,15 @@ package dev.coracle.internal.member;
 
 import dev.coracle.StopReason;
 import dev.coracle.World;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.MemberLog;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.StopFuture;
-import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.request.RequestTimer;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.Timing;
-import dev.coracle.internal.world.Waits;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.world.BlockingWaits;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.RawNode;
 import java.util.List;
@@ -21,8 +21,8 @@ import java.util.List;
  */
 public final class MemberResources {
 
-    public final Lifecycle lifecycle = new Lifecycle(this::beginShutDown);
-    public final Timing timing;
+    public final MemberLifecycle lifecycle = new MemberLifecycle(this::beginShutDown);
+    public final MemberTiming timing;
     public final RequestTimer timer;
 
     /** Runs short tasks that may block on disk I/O, so that the node's threads do not have to. */
@@ -30,7 +30,7 @@ public final class MemberResources {
 
     public final World.Worker backupWorker;
 
-    final MemberLog log;
+    final MemberLogger log;
     final World.Threads threads;
     final CallbackDispatcher callbacks;
     final StopFuture stoppedForApplication;
@@ -50,7 +50,7 @@ public final class MemberResources {
      * @param unlock releases the member's files; called once nothing writes to them any longer
      */
     public MemberResources(
-            Settings<?, ?, ?> settings,
+            MemberConfiguration<?, ?, ?> settings,
             World.Threads threads,
             Clock clock,
             CallbackDispatcher callbacks,
@@ -59,8 +59,8 @@ public final class MemberResources {
         this.threads = threads;
         this.callbacks = callbacks;
         this.unlock = unlock;
-        log = new MemberLog(settings.group);
-        timing = Timing.of(settings, clock);
+        log = new MemberLogger(settings.group);
+        timing = MemberTiming.of(settings, clock);
         stoppedForApplication = new StopFuture(callbacks);
         timer = new RequestTimer(
                 threads.forPurpose(World.Purpose.TIMERS).worker("coracle-timer-" + name, lifecycle::fail));
@@ -85,7 +85,7 @@ public final class MemberResources {
     }
 
     void awaitStopped() {
-        Waits.uninterruptibly(threads, lifecycle.stopped());
+        BlockingWaits.uninterruptibly(threads, lifecycle.stopped());
     }
 
     /**
@@ -94,9 +94,9 @@ public final class MemberResources {
     private void beginShutDown(StopReason reason) {
         try {
             if (reason.kind() == StopReason.Kind.FAILED) {
-                log.error("{} stops: {}", Ids.nameOf(id), reason.text());
+                log.error("{} stops: {}", MemberIds.nameOf(id), reason.text());
             } else if (id != RawNode.NONE) {
-                log.event("{} stops: {}", Ids.nameOf(id), reason.text());
+                log.event("{} stops: {}", MemberIds.nameOf(id), reason.text());
             }
             listeners.changed();
             threads.runToEnd("coracle-stop-" + Long.toUnsignedString(id), () -> shutDown(reason));

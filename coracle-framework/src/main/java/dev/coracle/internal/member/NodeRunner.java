@@ -5,18 +5,18 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.Effects;
-import dev.coracle.internal.application.GuardedObserver;
-import dev.coracle.internal.application.MachineUse;
-import dev.coracle.internal.effects.state.Message;
+import dev.coracle.internal.application.GuardedStorageObserver;
+import dev.coracle.internal.application.ReusableStateMachineWrapper;
+import dev.coracle.internal.effects.state.MessagePayload;
 import dev.coracle.internal.local.FailureAdvice;
-import dev.coracle.internal.local.Lifecycle;
-import dev.coracle.internal.local.NodeSlot;
-import dev.coracle.internal.local.Stores;
-import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.local.MemberStores;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.CommandTracker;
 import dev.coracle.internal.state.EffectHandler;
-import dev.coracle.internal.state.Replica;
-import dev.coracle.internal.state.SkipFiles;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.state.SkippedEntryFiles;
 import dev.coracle.node.Clock;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeConfig;
@@ -34,14 +34,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Configures and runs a member's {@link RaftNode}, and closes its threads and its log. */
 final class NodeRunner {
-    private final Settings<?, ?, ?> settings;
+    private final MemberConfiguration<?, ?, ?> settings;
     private final GroupContext context;
-    private final Stores stores;
-    private final Replica<?, ?> replica;
-    private final MachineUse<?, ?> machine;
-    private final NodeSlot node;
+    private final MemberStores stores;
+    private final ReplicatedState<?, ?> replica;
+    private final ReusableStateMachineWrapper<?, ?> machine;
+    private final RaftNodeHolder node;
     private final RaftObserver observer;
-    private final Lifecycle lifecycle;
+    private final MemberLifecycle lifecycle;
     private final World.Threads threads;
     private final Clock clock;
 
@@ -51,14 +51,14 @@ final class NodeRunner {
     private boolean usesMachine;
 
     NodeRunner(
-            Settings<?, ?, ?> settings,
+            MemberConfiguration<?, ?, ?> settings,
             GroupContext context,
-            Stores stores,
-            Replica<?, ?> replica,
-            MachineUse<?, ?> machine,
-            NodeSlot node,
+            MemberStores stores,
+            ReplicatedState<?, ?> replica,
+            ReusableStateMachineWrapper<?, ?> machine,
+            RaftNodeHolder node,
             RaftObserver observer,
-            Lifecycle lifecycle,
+            MemberLifecycle lifecycle,
             World.Threads threads,
             Clock clock) {
         this.settings = settings;
@@ -81,7 +81,7 @@ final class NodeRunner {
         }
         LogStore opened = stores.log().open();
         log = opened;
-        SkipFiles skipFiles = context.storage().skipFiles();
+        SkippedEntryFiles skipFiles = context.storage().skipFiles();
         boolean skips = context.identity().dialect() == Dialect.NATIVE
                 && (!settings.skippedEntries.isEmpty()
                         || (skipFiles != null && !skipFiles.indexes().isEmpty()));
@@ -89,7 +89,7 @@ final class NodeRunner {
                 config,
                 opened,
                 stores.snapshots(),
-                skips ? new FlaggingTransport(context.transport(), replica.skips()) : context.transport(),
+                skips ? new SkipFlaggingTransport(context.transport(), replica.skips()) : context.transport(),
                 replica,
                 new SplittableRandom(context.random().nextLong())::nextInt,
                 replica.format().changes());
@@ -148,7 +148,7 @@ final class NodeRunner {
         if (settings.catchUpEntriesGiven) {
             builder.catchUpEntries(settings.catchUpEntries);
         }
-        int messageBytes = settings.group.isEmpty() ? 0 : Effects.MAX_MESSAGE_BYTES + Message.OVERHEAD_BYTES;
+        int messageBytes = settings.group.isEmpty() ? 0 : Effects.MAX_MESSAGE_BYTES + MessagePayload.OVERHEAD_BYTES;
         return builder.id(node.id())
                 .priority(settings.priority)
                 .tickNanos(settings.tickInterval.toNanos())
@@ -171,7 +171,7 @@ final class NodeRunner {
     }
 
     private StorageObserver storageObserver() {
-        return !settings.group.isEmpty() && settings.storageObserver instanceof GuardedObserver guarded
+        return !settings.group.isEmpty() && settings.storageObserver instanceof GuardedStorageObserver guarded
                 ? guarded.forGroup(settings.group)
                 : settings.storageObserver;
     }
@@ -181,7 +181,9 @@ final class NodeRunner {
      * until it is deleted.
      */
     synchronized List<Entry> read(long low, long high, long maxBytes) throws StorageException {
-        return log == null ? List.of() : replica.skips().flaggedFor(0, log.read(Stores.GROUP, low, high, maxBytes));
+        return log == null
+                ? List.of()
+                : replica.skips().flaggedFor(0, log.read(MemberStores.GROUP, low, high, maxBytes));
     }
 
     /** Stops the node's threads. Waits for a {@link #run} in progress; a later one sees the stop and fails. */

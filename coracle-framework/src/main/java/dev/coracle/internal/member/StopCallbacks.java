@@ -1,6 +1,6 @@
 package dev.coracle.internal.member;
 
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.future.StopFuture;
 import java.util.HashMap;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * could exit before the callbacks finish, when a shutdown hook closes the member.
  */
 final class StopCallbacks {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
     private static final long PATIENCE_MILLIS = 5_000;
     private static final long POLL_MILLIS = 50;
 

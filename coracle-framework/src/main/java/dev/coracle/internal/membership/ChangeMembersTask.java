@@ -1,14 +1,14 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.internal.base.HostAndPort;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Refusal;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.AddressValidator;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
@@ -57,7 +57,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
     public void write(ByteWriter out) {
         out.int32(changes.size());
         for (int i = 0; i < changes.size(); i++) {
-            out.int8(ChangeTypes.TYPES.indexOf(changes.get(i).type()))
+            out.int8(ConfChangeTypeCodec.TYPES.indexOf(changes.get(i).type()))
                     .int64(changes.get(i).nodeId())
                     .text(addresses.get(i));
         }
@@ -67,7 +67,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
         List<String> addresses = new ArrayList<>();
         List<ConfChangeSingle> changes = new ArrayList<>();
         for (int i = in.count("changes", 13); i > 0; i--) {
-            changes.add(new ConfChangeSingle(ChangeTypes.readType(in), in.int64("id")));
+            changes.add(new ConfChangeSingle(ConfChangeTypeCodec.readType(in), in.int64("id")));
             addresses.add(in.text("address"));
         }
         in.end("changes");
@@ -75,14 +75,14 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
     }
 
     @Override
-    public void perform(TaskContext local, long deadlineNanos, Reply<List<Long>> reply) {
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<List<Long>> reply) {
         local.withMembership(deadlineNanos, reply, members -> {
             String refusal = refusal(members, local);
             if (isSelfPromotion() && members.configuration().learners().contains(sender)) {
                 local.joiners().markAwaitingPromotion(sender);
             }
             if (refusal != null) {
-                reply.failed(Replies.refused(refusal));
+                reply.failed(ReplyCallbacks.refused(refusal));
             } else {
                 assignIds(0, new ArrayList<>(), members.configuration(), local, deadlineNanos, reply);
             }
@@ -93,9 +93,9 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
         return sender != RawNode.NONE && changes.equals(List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, sender)));
     }
 
-    private @Nullable String refusal(Membership members, TaskContext local) {
+    private @Nullable String refusal(Membership members, LeaderTaskContext local) {
         if (isSelfPromotion() && !members.configuration().contains(sender)) {
-            return Refusal.NO_MEMBER.words(Ids.nameOf(sender));
+            return RefusalPhrase.NO_MEMBER.words(MemberIds.nameOf(sender));
         }
         if (changes.isEmpty() || changes.size() != addresses.size()) {
             return "changes: " + changes.size() + " changes and " + addresses.size()
@@ -110,10 +110,10 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
             boolean member = members.configuration().contains(id);
             if (change.type() == ConfChangeType.REMOVE_NODE) {
                 if (!member) {
-                    return Ids.nameOf(id) + " is no member";
+                    return MemberIds.nameOf(id) + " is no member";
                 }
                 if (id == local.node().id()) {
-                    return Ids.nameOf(id) + " leads; transfer leadership first";
+                    return MemberIds.nameOf(id) + " leads; transfer leadership first";
                 }
             } else if (RawNode.isLocalThread(id)) {
                 return "id: " + Long.toUnsignedString(id) + " must not be one of the two highest, which stand for"
@@ -121,7 +121,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
             } else {
                 try {
                     if (local.rules().recordsAddresses()) {
-                        HostAndPort.require("address", addresses.get(i), 1);
+                        AddressValidator.require("address", addresses.get(i), 1);
                     }
                     String refusal = local.rules().additionRefusal(id, addresses.get(i), members);
                     if (refusal != null) {
@@ -140,7 +140,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
             int position,
             List<Long> ids,
             ConfState current,
-            TaskContext local,
+            LeaderTaskContext local,
             long deadlineNanos,
             Reply<List<Long>> reply) {
         if (position == changes.size()) {
@@ -153,20 +153,25 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
             assignIds(position + 1, ids, current, local, deadlineNanos, reply);
             return;
         }
-        local.rules().reserveId(local, addresses.get(position), 0, deadlineNanos, Replies.onDone(reply, id -> {
+        local.rules().reserveId(local, addresses.get(position), 0, deadlineNanos, ReplyCallbacks.onDone(reply, id -> {
             ids.add(id);
             assignIds(position + 1, ids, current, local, deadlineNanos, reply);
         }));
     }
 
     private void apply(
-            List<Long> ids, ConfState current, TaskContext local, long deadlineNanos, Reply<List<Long>> reply) {
+            List<Long> ids, ConfState current, LeaderTaskContext local, long deadlineNanos, Reply<List<Long>> reply) {
         long yielding = isSelfPromotion() && current.learners().contains(sender)
                 ? local.rules().yieldingVoter(local, current)
                 : RawNode.NONE;
         if (yielding != RawNode.NONE) {
-            Reconfiguration.swap(
-                    local, sender, yielding, current, deadlineNanos, Replies.onDone(reply, done -> reply.done(ids)));
+            MembershipChangeRunner.swap(
+                    local,
+                    sender,
+                    yielding,
+                    current,
+                    deadlineNanos,
+                    ReplyCallbacks.onDone(reply, done -> reply.done(ids)));
             return;
         }
         List<ConfChangeSingle> resolved = new ArrayList<>();
@@ -183,8 +188,9 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
         MajorityCheck.Need need = isSelfPromotion() && local.rules().waitsForSilentVoters()
                 ? MajorityCheck.Need.ALL
                 : MajorityCheck.Need.MAJORITY;
-        Reconfiguration.Goal goal = new Reconfiguration.Goal(resolved, updates, transition, need, List.of());
-        new Reconfiguration(local, goal, deadlineNanos, Replies.onDone(reply, done -> reply.done(ids)))
+        MembershipChangeRunner.Goal goal =
+                new MembershipChangeRunner.Goal(resolved, updates, transition, need, List.of());
+        new MembershipChangeRunner(local, goal, deadlineNanos, ReplyCallbacks.onDone(reply, done -> reply.done(ids)))
                 .advance(current);
     }
 

@@ -1,18 +1,18 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.HostAndPort;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Logging;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.AddressValidator;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.VoidTask;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
-import dev.coracle.internal.rpc.Identity;
+import dev.coracle.internal.rpc.RemoteMemberIdentity;
+import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /** Adds a node that has already reserved its ID to the cluster. */
 public record JoinTask(long id, String address, long incarnation) implements VoidTask {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /** The timeout of the leader's call to the joining node. */
     private static final Duration IDENTIFY_TIMEOUT = Duration.ofSeconds(2);
@@ -44,7 +44,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
     private static final int IDENTIFY_ATTEMPTS = 3;
 
     public JoinTask {
-        HostAndPort.require("address", address, 1);
+        AddressValidator.require("address", address, 1);
     }
 
     @Override
@@ -69,7 +69,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
     }
 
     @Override
-    public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         if (local.refusesIncarnations(reply)) {
             return;
         }
@@ -84,16 +84,19 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
      * Returns whether the node still has to be added and is allowed to join. If not, this method completes
      * {@code reply}.
      */
-    private boolean needsAdding(Membership members, TaskContext local, long deadlineNanos, Reply<Done> reply) {
+    private boolean needsAdding(
+            Membership members, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         MemberTable table = members.table();
         MemberTable.Details known = table.member(id);
         if (known != null) {
-            new AnnounceTask(id, address, incarnation).updateMember(known, local, deadlineNanos, reply);
+            new AnnounceAddressTask(id, address, incarnation).updateMember(known, local, deadlineNanos, reply);
         } else if (table.removed().contains(id)) {
-            reply.failed(Replies.refused(Ids.nameOf(id) + " was removed from the cluster; empty its directory,"
-                    + " or set it aside, and let it join as a new node"));
+            reply.failed(
+                    ReplyCallbacks.refused(MemberIds.nameOf(id) + " was removed from the cluster; empty its directory,"
+                            + " or set it aside, and let it join as a new node"));
         } else if (Long.compareUnsigned(id, table.nextId()) >= 0) {
-            reply.failed(Replies.refused("id: " + Long.toUnsignedString(id) + " was not issued by this cluster"));
+            reply.failed(
+                    ReplyCallbacks.refused("id: " + Long.toUnsignedString(id) + " was not issued by this cluster"));
         } else {
             return true;
         }
@@ -104,12 +107,13 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
      * Calls the node before adding it, to verify that it is reachable and owns the address, which may have been another
      * member's. Nodes of older versions do not request promotion, so they are added as voters directly.
      */
-    private void identify(TaskContext local, long deadlineNanos, Reply<Done> reply) {
+    private void identify(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         var unused = call(CallKind.IDENTIFY_JOINER, local, IDENTIFY_ATTEMPTS).whenComplete((response, error) -> {
-            if (Calls.is(CallException.Kind.REFUSED, error)) {
+            if (RpcCalls.is(CallException.Kind.REFUSED, error)) {
                 var unusedToo = call(CallKind.IDENTIFY, local, IDENTIFY_ATTEMPTS)
                         .whenComplete((legacyResponse, legacyError) -> onIdentified(
-                                () -> new Joiner(Identity.read(new ByteReader(legacyResponse)), 0, true),
+                                () -> new JoiningNodeInfo(
+                                        RemoteMemberIdentity.read(new ByteReader(legacyResponse)), 0, true),
                                 legacyError,
                                 ConfChangeType.ADD_NODE,
                                 local,
@@ -117,7 +121,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
                                 reply));
             } else {
                 onIdentified(
-                        () -> Joiner.read(new ByteReader(response)),
+                        () -> JoiningNodeInfo.read(new ByteReader(response)),
                         error,
                         ConfChangeType.ADD_LEARNER_NODE,
                         local,
@@ -127,30 +131,31 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         });
     }
 
-    private CompletableFuture<byte[]> call(CallKind kind, TaskContext local, int attempts) {
+    private CompletableFuture<byte[]> call(CallKind kind, LeaderTaskContext local, int attempts) {
         return local.call(address, kind, new byte[0], IDENTIFY_TIMEOUT)
-                .exceptionallyCompose(error -> attempts > 1 && Calls.is(CallException.Kind.UNREACHABLE, error)
+                .exceptionallyCompose(error -> attempts > 1 && RpcCalls.is(CallException.Kind.UNREACHABLE, error)
                         ? call(kind, local, attempts - 1)
                         : CompletableFuture.failedFuture(error));
     }
 
     /** Decodes the joining node's response. */
     private interface Response {
-        Joiner read() throws MalformedException;
+        JoiningNodeInfo read() throws MalformedException;
     }
 
     private void onIdentified(
             Response response,
             @Nullable Throwable error,
             ConfChangeType type,
-            TaskContext local,
+            LeaderTaskContext local,
             long deadlineNanos,
-            Reply<Done> reply) {
-        Joiner joiner = null;
+            Reply<VoidResult> reply) {
+        JoiningNodeInfo joiner = null;
         String refusal;
         try {
             if (error != null) {
-                refusal = "it does not answer the leader: " + Calls.cause(error).getMessage();
+                refusal = "it does not answer the leader: "
+                        + RpcCalls.cause(error).getMessage();
             } else {
                 joiner = response.read();
                 refusal = refusal(joiner.identity());
@@ -160,12 +165,12 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         }
         if (joiner == null || refusal != null) {
             String text = aboutAddress(address) + refusal;
-            boolean busy =
-                    Calls.is(CallException.Kind.DEADLINE, error) || Calls.is(CallException.Kind.OVERLOADED, error);
-            reply.failed(busy ? MajorityCheck.retryable(text) : Replies.refused(text));
+            boolean busy = RpcCalls.is(CallException.Kind.DEADLINE, error)
+                    || RpcCalls.is(CallException.Kind.OVERLOADED, error);
+            reply.failed(busy ? MajorityCheck.retryable(text) : ReplyCallbacks.refused(text));
             return;
         }
-        Joiner found = joiner;
+        JoiningNodeInfo found = joiner;
         // Check again: in the meantime the node may have been added through another member, and even removed again.
         local.withMembership(deadlineNanos, reply, members -> {
             if (needsAdding(members, local, deadlineNanos, reply)) {
@@ -180,7 +185,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
     }
 
     private void unlessFormerIsNeeded(
-            Membership members, TaskContext local, long deadlineNanos, Reply<Done> reply, Runnable next) {
+            Membership members, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply, Runnable next) {
         var unused = members.table().members().entrySet().stream()
                 .filter(member -> hadAddress(member.getKey(), member.getValue(), local))
                 .findFirst()
@@ -190,7 +195,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
                     if (refusal.isEmpty()) {
                         next.run();
                     } else {
-                        reply.failed(Replies.refused(aboutAddress(address) + refusal));
+                        reply.failed(ReplyCallbacks.refused(aboutAddress(address) + refusal));
                     }
                 });
     }
@@ -199,7 +204,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
      * Returns whether another member's current address is the one that the joining node now has. Returns false for a
      * member that has moved, even if the log still has its old address.
      */
-    private boolean hadAddress(long member, MemberTable.Details known, TaskContext local) {
+    private boolean hadAddress(long member, MemberTable.Details known, LeaderTaskContext local) {
         return known.address().equals(address)
                 && member != local.node().id()
                 && address.equals(local.contacts().addressOf(member));
@@ -213,22 +218,22 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         return "address: " + address + ": ";
     }
 
-    private @Nullable String refusal(Identity found) {
+    private @Nullable String refusal(RemoteMemberIdentity found) {
         return found.id() == id && found.incarnation() == incarnation
                 ? null
-                : Ids.nameOf(found.id()) + " listens there";
+                : MemberIds.nameOf(found.id()) + " listens there";
     }
 
     private void add(
-            Joiner joiner,
+            JoiningNodeInfo joiner,
             ConfChangeType type,
             Membership members,
-            TaskContext local,
+            LeaderTaskContext local,
             long deadlineNanos,
-            Reply<Done> reply) {
+            Reply<VoidResult> reply) {
         if (joiner.replaces() == local.node().id()) {
-            reply.failed(Replies.refused(
-                    Ids.nameOf(joiner.replaces()) + " leads, and cannot be replaced as long as it does"));
+            reply.failed(ReplyCallbacks.refused(
+                    MemberIds.nameOf(joiner.replaces()) + " leads, and cannot be replaced as long as it does"));
             return;
         }
         List<Long> abandonedJoiners = local.joiners().abandonedJoiners(members.configuration());
@@ -246,8 +251,8 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
             if (sameAddress || member == joiner.replaces() || abandonedJoiners.contains(member)) {
                 LOG.info(
                         "{} joins in place of {}{}",
-                        Ids.nameOf(id),
-                        Ids.nameOf(member),
+                        MemberIds.nameOf(id),
+                        MemberIds.nameOf(member),
                         sameAddress
                                 ? ", whose address " + address
                                         + " it now has: that member's data directory was emptied or replaced"
@@ -262,18 +267,18 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         if (joiner.votes()) {
             local.joiners().markAwaitingPromotion(id);
         }
-        Reconfiguration.Goal goal = new Reconfiguration.Goal(
+        MembershipChangeRunner.Goal goal = new MembershipChangeRunner.Goal(
                 changes,
                 Map.of(id, new MemberTable.Details(address, incarnation)),
                 ConfChangeTransition.AUTO,
                 type == ConfChangeType.ADD_NODE ? MajorityCheck.Need.ALL : MajorityCheck.Need.MAJORITY,
                 unawaited);
-        Reply<Done> added = Replies.onDone(reply, done -> {
+        Reply<VoidResult> added = ReplyCallbacks.onDone(reply, done -> {
             if (joiner.replaces() != 0) {
                 local.rules().onReplaced(id, joiner.replaces());
             }
             reply.done(done);
         });
-        new Reconfiguration(local, goal, deadlineNanos, added).advance(members.configuration());
+        new MembershipChangeRunner(local, goal, deadlineNanos, added).advance(members.configuration());
     }
 }

@@ -1,9 +1,9 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.VoidTask;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
@@ -28,12 +28,14 @@ public record LeaveJointTask() implements VoidTask {
     public void write(ByteWriter out) {}
 
     @Override
-    public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         local.withMembership(deadlineNanos, reply, members -> {
             if (members.configuration().isJoint()) {
-                local.node().changeConfiguration(ConfChangeV2.LEAVE_JOINT, deadlineNanos, Replies.withoutResult(reply));
+                local.node()
+                        .changeConfiguration(
+                                ConfChangeV2.LEAVE_JOINT, deadlineNanos, ReplyCallbacks.withoutResult(reply));
             } else {
-                reply.failed(Replies.refused("the configuration is not joint"));
+                reply.failed(ReplyCallbacks.refused("the configuration is not joint"));
             }
         });
     }

@@ -1,12 +1,12 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Refusal;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.local.GroupContacts;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
@@ -48,7 +48,7 @@ final class MajorityCheck {
     private static final long FIRST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final TaskContext local;
+    private final LeaderTaskContext local;
     private final VoterChange change;
     private final Need need;
     private final long deadlineNanos;
@@ -93,7 +93,7 @@ final class MajorityCheck {
      * @param reply receives the IDs of the new voters that keep up
      */
     MajorityCheck(
-            TaskContext local,
+            LeaderTaskContext local,
             VoterChange change,
             Need need,
             List<Long> joiners,
@@ -105,12 +105,12 @@ final class MajorityCheck {
         this.joiners = joiners;
         this.deadlineNanos = deadlineNanos;
         this.reply = reply;
-        this.maxWaitNanos = Math.max(GroupContacts.TIMEOUT.toNanos(), local.electionNanos());
+        this.maxWaitNanos = Math.max(GroupAddressBook.TIMEOUT.toNanos(), local.electionNanos());
     }
 
     /** Returns a refusal that members retry automatically until the caller's deadline. */
     static Failure retryable(String text) {
-        return Replies.failure(Failure.Kind.CHANGE_PENDING, text);
+        return ReplyCallbacks.failure(Failure.Kind.CHANGE_PENDING, text);
     }
 
     void begin() {
@@ -150,7 +150,7 @@ final class MajorityCheck {
         local.node()
                 .status(
                         deadlineNanos,
-                        Replies.of(
+                        ReplyCallbacks.of(
                                 status -> {
                                     Status raft = status.raft();
                                     if (raft.softState().leader() != raft.id()) {
@@ -180,7 +180,7 @@ final class MajorityCheck {
         local.node()
                 .barrier(
                         local.clock().nanoTime() + usableNanos(),
-                        Replies.of(this::barrierApplied, this::barrierFailed));
+                        ReplyCallbacks.of(this::barrierApplied, this::barrierFailed));
     }
 
     private void barrierApplied(long barrierIndex) {
@@ -241,12 +241,12 @@ final class MajorityCheck {
         if (address == null || leftNanos <= 0 || !asked.add(voter)) {
             return;
         }
-        byte[] request = Calls.awaitAppliedRequest(voter, index, leftNanos);
+        byte[] request = RpcCalls.awaitAppliedRequest(voter, index, leftNanos);
         var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
                 .whenComplete((response, error) -> {
                     // The first release and raftify refuse this call. For them, storing the barrier is enough.
                     if (error == null
-                            || Calls.leaderFailure(error, RawNode.NONE).certainty() == Failure.Certainty.NOT_DONE) {
+                            || RpcCalls.leaderFailure(error, RawNode.NONE).certainty() == Failure.Certainty.NOT_DONE) {
                         applied.add(voter);
                     } else {
                         asked.remove(voter);
@@ -274,7 +274,7 @@ final class MajorityCheck {
         List<Long> members = VoterChange.without(lagging, change.newcomers());
         return members.isEmpty()
                 ? null
-                : describe(members, status) + ", and " + Refusal.WAITS_FOR_OTHERS.words()
+                : describe(members, status) + ", and " + RefusalPhrase.WAITS_FOR_OTHERS.words()
                         + ": start or repair each lagging member, or remove it if it does not come back";
     }
 
@@ -285,7 +285,7 @@ final class MajorityCheck {
     private String describe(List<Long> lagging, Status status) {
         List<Long> stored = stored(status, index);
         return lagging.stream()
-                .map(id -> Ids.nameOf(id) + " at " + local.contacts().addressOf(id)
+                .map(id -> MemberIds.nameOf(id) + " at " + local.contacts().addressOf(id)
                         + local.contacts().silence(id)
                         + (stored.contains(id) ? " has not applied" : " has not stored") + " the latest entries")
                 .collect(Collectors.joining(", "));
@@ -308,7 +308,7 @@ final class MajorityCheck {
      */
     private void refuse(String text) {
         boolean last = deadlineNanos - local.clock().nanoTime() < maxWaitNanos / 2;
-        reply.failed(last ? Replies.failure(Failure.Kind.REFUSED_TRANSFER, text) : retryable(text));
+        reply.failed(last ? ReplyCallbacks.failure(Failure.Kind.REFUSED_TRANSFER, text) : retryable(text));
     }
 
     private void fail(Failure failure) {

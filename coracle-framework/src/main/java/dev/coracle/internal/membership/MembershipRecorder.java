@@ -2,17 +2,17 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.local.Contacts;
-import dev.coracle.internal.local.Lifecycle;
-import dev.coracle.internal.local.NodeSlot;
-import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.local.MemberAddressTracker;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
-import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.StorageException;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -22,31 +22,31 @@ import org.slf4j.LoggerFactory;
 
 /** Writes the applied membership to the cluster file, so that a restarted member can find the other members. */
 public final class MembershipRecorder {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    private final NodeSlot node;
-    private final Replica<?, ?> replica;
+    private final RaftNodeHolder node;
+    private final ReplicatedState<?, ?> replica;
     private final DataDirectory directory;
-    private final Contacts contacts;
-    private final Lifecycle lifecycle;
+    private final MemberAddressTracker contacts;
+    private final MemberLifecycle lifecycle;
     private final World.Worker worker;
-    private final Timing timing;
+    private final MemberTiming timing;
 
     private final AtomicBoolean persisting = new AtomicBoolean();
 
-    private final CompletableFuture<Done> membershipApplied = new CompletableFuture<>();
+    private final CompletableFuture<VoidResult> membershipApplied = new CompletableFuture<>();
 
     /** Whether the last write failed because the disk was full. Accessed only by the worker thread. */
     private boolean waitsForRoom;
 
     public MembershipRecorder(
-            NodeSlot node,
-            Replica<?, ?> replica,
+            RaftNodeHolder node,
+            ReplicatedState<?, ?> replica,
             DataDirectory directory,
-            Contacts contacts,
-            Lifecycle lifecycle,
+            MemberAddressTracker contacts,
+            MemberLifecycle lifecycle,
             World.Worker worker,
-            Timing timing) {
+            MemberTiming timing) {
         this.node = node;
         this.replica = replica;
         this.directory = directory;
@@ -57,19 +57,19 @@ public final class MembershipRecorder {
     }
 
     /** Returns a future that completes when both the local log and the cluster file record this node as a member. */
-    public CompletableFuture<Done> membershipApplied() {
+    public CompletableFuture<VoidResult> membershipApplied() {
         return membershipApplied;
     }
 
     /** Schedules a write of the current membership. */
-    public void persistSoon(RootProtocol protocol) {
+    public void persistSoon(RootMembershipProtocol protocol) {
         // Coalesce writes. Each write uses the latest state, so one write after the last change is enough.
         if (persisting.compareAndSet(false, true)) {
             worker.execute(() -> persist(protocol));
         }
     }
 
-    private void persist(RootProtocol protocol) {
+    private void persist(RootMembershipProtocol protocol) {
         long id = node.id();
         persisting.set(false);
         // Read this flag before the table. If it is true, the table then reflects the whole replayed log.
@@ -86,7 +86,7 @@ public final class MembershipRecorder {
                 protocol.removalApplied();
                 return;
             }
-            SortedMap<Long, String> peers = Ids.byId();
+            SortedMap<Long, String> peers = MemberIds.byId();
             table.members().keySet().forEach(other -> {
                 String address = contacts.addressOf(other);
                 peers.put(other, address == null ? "" : address);
@@ -97,7 +97,7 @@ public final class MembershipRecorder {
                 return protocol.remember(file.withState(state).withPeers(peers), table);
             });
             if (table.member(id) != null) {
-                membershipApplied.complete(Done.DONE);
+                membershipApplied.complete(VoidResult.DONE);
                 protocol.announce();
             }
             waitsForRoom = false;
@@ -116,7 +116,7 @@ public final class MembershipRecorder {
      * Retries the write later while the member keeps running. An outdated file is safe, because the log also holds the
      * membership, and a crash could leave the old file too.
      */
-    private void retryLater(RootProtocol protocol, StorageException cause) {
+    private void retryLater(RootMembershipProtocol protocol, StorageException cause) {
         if (!waitsForRoom) {
             waitsForRoom = true;
             LOG.warn(

@@ -1,14 +1,14 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.local.Contacts;
-import dev.coracle.internal.local.NodeSlot;
-import dev.coracle.internal.request.Attempt;
-import dev.coracle.internal.request.Route;
-import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.local.MemberAddressTracker;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
-import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.raft.RawNode;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,19 +19,19 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Searches the addresses given at startup for unresponsive members, while the cluster has a leader. This is needed
  * after all members have changed their addresses: a member that starts late may know none of the new ones, and the
- * others have ended their {@link LeaderSearch}.
+ * others have ended their {@link LeaderlessPeerSearch}.
  *
  * <p>The search ends once every given address belongs to a member, or all members respond.
  */
 public final class MovedMemberSearch {
     private static final int ELECTION_TIMEOUTS_PER_SEARCH = 3;
 
-    private final NodeSlot node;
-    private final Replica<?, ?> replica;
-    private final Contacts contacts;
-    private final Route route;
+    private final RaftNodeHolder node;
+    private final ReplicatedState<?, ?> replica;
+    private final MemberAddressTracker contacts;
+    private final LeaderRoute route;
     private final World.Worker worker;
-    private final Timing timing;
+    private final MemberTiming timing;
 
     /**
      * The addresses given at startup that the log does not assign to any member. Accessed only by the worker thread.
@@ -39,12 +39,12 @@ public final class MovedMemberSearch {
     private final List<String> unassigned;
 
     public MovedMemberSearch(
-            NodeSlot node,
-            Replica<?, ?> replica,
-            Contacts contacts,
-            Route route,
+            RaftNodeHolder node,
+            ReplicatedState<?, ?> replica,
+            MemberAddressTracker contacts,
+            LeaderRoute route,
             World.Worker worker,
-            Timing timing,
+            MemberTiming timing,
             List<String> configuredAddresses) {
         this.node = node;
         this.replica = replica;
@@ -101,8 +101,13 @@ public final class MovedMemberSearch {
                                     // Use the address right away, because a leader may need this member to commit the
                                     // change. Then ask the leader to record it.
                                     contacts.learnFromMember(id, address);
-                                    AnnounceTask task = new AnnounceTask(id, address, member.incarnation());
-                                    new Attempt<>(route, task, timing.requestDeadlineNanos(), Replies.ignored())
+                                    AnnounceAddressTask task =
+                                            new AnnounceAddressTask(id, address, member.incarnation());
+                                    new RetryingRequest<>(
+                                                    route,
+                                                    task,
+                                                    timing.requestDeadlineNanos(),
+                                                    ReplyCallbacks.ignored())
                                             .begin();
                                 }
                             },

@@ -1,19 +1,19 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 import java.util.SortedMap;
 
 /** Reserves an ID for a joining node, and returns the node's join ticket. */
-public record ReserveIdTask(String clusterName, String address, long incarnation) implements LeaderTask<Ticket> {
+public record ReserveIdTask(String clusterName, String address, long incarnation) implements LeaderTask<JoinTicket> {
     @Override
     public CallKind kind() {
         return CallKind.JOIN_TICKET;
@@ -36,10 +36,10 @@ public record ReserveIdTask(String clusterName, String address, long incarnation
     }
 
     @Override
-    public void perform(TaskContext local, long deadlineNanos, Reply<Ticket> reply) {
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<JoinTicket> reply) {
         String ownName = local.identity().clusterName();
         if (!ownName.equals(clusterName)) {
-            reply.failed(Replies.refused(
+            reply.failed(ReplyCallbacks.refused(
                     "the name \"" + clusterName + "\" is not that of this cluster, \"" + ownName + "\""));
             return;
         }
@@ -49,23 +49,23 @@ public record ReserveIdTask(String clusterName, String address, long incarnation
                         address,
                         incarnation,
                         deadlineNanos,
-                        Replies.onDone(reply, id -> ticket(id, local, reply)));
+                        ReplyCallbacks.onDone(reply, id -> ticket(id, local, reply)));
     }
 
-    private static void ticket(long id, TaskContext local, Reply<Ticket> reply) {
-        SortedMap<Long, String> peers = Ids.byId();
+    private static void ticket(long id, LeaderTaskContext local, Reply<JoinTicket> reply) {
+        SortedMap<Long, String> peers = MemberIds.byId();
         local.replica().membership().table().members().forEach((member, known) -> peers.put(member, known.address()));
         GroupIdentity leader = local.identity();
-        reply.done(new Ticket(leader.clusterId(), id, leader.id(), peers, leader.kind()));
+        reply.done(new JoinTicket(leader.clusterId(), id, leader.id(), peers, leader.kind()));
     }
 
     @Override
-    public void writeResult(Ticket result, ByteWriter out) {
+    public void writeResult(JoinTicket result, ByteWriter out) {
         result.write(out);
     }
 
     @Override
-    public Ticket readResult(ByteReader in) throws MalformedException {
-        return Ticket.read(in);
+    public JoinTicket readResult(ByteReader in) throws MalformedException {
+        return JoinTicket.read(in);
     }
 }

@@ -1,13 +1,13 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.Member;
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.VoidTask;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.state.Membership;
@@ -22,7 +22,7 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Promotes, demotes and removes members in one {@link Reconfiguration}. A leader that would lose its vote transfers
+ * Promotes, demotes and removes members in one {@link MembershipChangeRunner}. A leader that would lose its vote transfers
  * leadership, and its successor makes the change.
  *
  * @param changes at most one per member
@@ -33,16 +33,16 @@ public record RoleChangeTask(
     /** The voters and learners that a change expects to find. A joint configuration never matches. */
     public record Expected(SortedSet<Long> voters, SortedSet<Long> learners) {
         public static Expected of(Collection<Member> members) {
-            SortedSet<Long> voters = Ids.sorted(List.of());
-            SortedSet<Long> learners = Ids.sorted(List.of());
+            SortedSet<Long> voters = MemberIds.sorted(List.of());
+            SortedSet<Long> learners = MemberIds.sorted(List.of());
             members.forEach(member -> (member.role() == Member.Role.LEARNER ? learners : voters).add(member.id()));
             return new Expected(voters, learners);
         }
 
         private boolean isMetBy(ConfState configuration) {
             return !configuration.isJoint()
-                    && voters.equals(Ids.sorted(configuration.voters()))
-                    && learners.equals(Ids.sorted(configuration.learners()));
+                    && voters.equals(MemberIds.sorted(configuration.voters()))
+                    && learners.equals(MemberIds.sorted(configuration.learners()));
         }
 
         private void write(ByteWriter out) {
@@ -50,7 +50,7 @@ public record RoleChangeTask(
         }
 
         private static Expected read(ByteReader in) throws MalformedException {
-            return new Expected(Ids.sorted(in.ids("ids")), Ids.sorted(in.ids("ids")));
+            return new Expected(MemberIds.sorted(in.ids("ids")), MemberIds.sorted(in.ids("ids")));
         }
     }
 
@@ -71,8 +71,8 @@ public record RoleChangeTask(
     @Override
     public void write(ByteWriter out) {
         out.int32(changes.size());
-        changes.forEach(
-                change -> out.int8(ChangeTypes.TYPES.indexOf(change.type())).int64(change.nodeId()));
+        changes.forEach(change ->
+                out.int8(ConfChangeTypeCodec.TYPES.indexOf(change.type())).int64(change.nodeId()));
         out.bool(expected != null);
         if (expected != null) {
             expected.write(out);
@@ -82,7 +82,7 @@ public record RoleChangeTask(
     public static RoleChangeTask read(ByteReader in) throws MalformedException {
         List<ConfChangeSingle> changes = new ArrayList<>();
         for (int i = in.count("changes", 9); i > 0; i--) {
-            changes.add(new ConfChangeSingle(ChangeTypes.readType(in), in.int64("id")));
+            changes.add(new ConfChangeSingle(ConfChangeTypeCodec.readType(in), in.int64("id")));
         }
         Expected expected = in.bool("expects") ? Expected.read(in) : null;
         in.end("changes of roles");
@@ -90,21 +90,22 @@ public record RoleChangeTask(
     }
 
     @Override
-    public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         local.withMembership(deadlineNanos, reply, members -> perform(members, local, deadlineNanos, reply));
     }
 
     /** Performs the task with a membership that the leader has just read. */
-    void perform(Membership members, TaskContext local, long deadlineNanos, Reply<Done> reply) {
+    void perform(Membership members, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         ConfState current = members.configuration();
         List<ConfChangeSingle> remaining =
                 changes.stream().filter(change -> !isDone(change, current)).toList();
-        Reconfiguration steps = new Reconfiguration(local, Reconfiguration.Goal.of(remaining), deadlineNanos, reply);
+        MembershipChangeRunner steps =
+                new MembershipChangeRunner(local, MembershipChangeRunner.Goal.of(remaining), deadlineNanos, reply);
         String refusal = refusal(members, remaining);
         if (refusal != null) {
-            reply.failed(Replies.refused(refusal));
+            reply.failed(ReplyCallbacks.refused(refusal));
         } else if (remaining.isEmpty()) {
-            List<Long> learners = Reconfiguration.idsOf(ConfChangeType.ADD_LEARNER_NODE, changes);
+            List<Long> learners = MembershipChangeRunner.idsOf(ConfChangeType.ADD_LEARNER_NODE, changes);
             local.rules().awaitRelease(local, learners, deadlineNanos, reply);
         } else if (remaining.stream()
                 .anyMatch(change -> change.nodeId() == local.node().id())) {
@@ -130,7 +131,7 @@ public record RoleChangeTask(
         }
         for (ConfChangeSingle change : remaining) {
             if (!current.contains(change.nodeId())) {
-                return Ids.nameOf(change.nodeId()) + " is no member";
+                return MemberIds.nameOf(change.nodeId()) + " is no member";
             }
         }
         return null;

@@ -1,6 +1,6 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfState;
 import java.util.Collection;
@@ -15,7 +15,7 @@ import java.util.SortedSet;
  */
 record VoterChange(ConfState before, List<Long> voters) {
     static VoterChange of(ConfState before, List<ConfChangeSingle> changes) {
-        SortedSet<Long> voters = Ids.sorted(before.voters());
+        SortedSet<Long> voters = MemberIds.sorted(before.voters());
         for (ConfChangeSingle change : changes) {
             switch (change.type()) {
                 case ADD_NODE -> voters.add(change.nodeId());

@@ -4,17 +4,17 @@ import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.backup.LastBackup;
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.backup.LastBackupTracker;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
-import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.time.Duration;
@@ -32,9 +32,9 @@ import org.slf4j.LoggerFactory;
  * quorum nor a new format level. Each process keeps the time in its data directory. The processes exchange it after a
  * backup, and periodically while it is being read. Thread-safe.
  */
-final class BackupRecorder implements LastBackup {
+final class BackupRecorder implements LastBackupTracker {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
     private static final long EXCHANGE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
@@ -48,7 +48,7 @@ final class BackupRecorder implements LastBackup {
     private final Caller caller;
     private final World.Worker worker;
     private final RequestTimer timer;
-    private final Timing timing;
+    private final MemberTiming timing;
 
     // The following fields are guarded by this.
     private long knownMillis;
@@ -65,7 +65,7 @@ final class BackupRecorder implements LastBackup {
             Caller caller,
             World.Worker worker,
             RequestTimer timer,
-            Timing timing) {
+            MemberTiming timing) {
         this.directory = directory;
         this.members = members;
         this.caller = caller;
@@ -133,34 +133,36 @@ final class BackupRecorder implements LastBackup {
      */
     private CompletableFuture<?> exchange() {
         if (timer.isClosed() || directory.member().dialect() != Dialect.NATIVE) {
-            return CompletableFuture.completedFuture(Done.DONE);
+            return CompletableFuture.completedFuture(VoidResult.DONE);
         }
         Duration timeout = Duration.ofNanos(timing.requestNanos());
         return CompletableFuture.allOf(members.get().stream()
                 .filter(member -> member.id() != directory.member().id())
-                .map(member -> Calls.send(caller, 0, member.address(), CallKind.LAST_BACKUP, encode(known()), timeout)
-                        .thenApply(Calls.decoding(member.address(), reply -> new ByteReader(reply).int64("timeMillis")))
+                .map(member -> RpcCalls.send(
+                                caller, 0, member.address(), CallKind.LAST_BACKUP, encode(known()), timeout)
+                        .thenApply(
+                                RpcCalls.decoding(member.address(), reply -> new ByteReader(reply).int64("timeMillis")))
                         .thenCompose(this::learn))
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    private CompletableFuture<Done> learn(long millis) {
+    private CompletableFuture<VoidResult> learn(long millis) {
         synchronized (this) {
             if (millis <= known() || isAhead(millis)) {
-                return CompletableFuture.completedFuture(Done.DONE);
+                return CompletableFuture.completedFuture(VoidResult.DONE);
             }
             knownMillis = millis;
         }
-        return CompletableFuture.completedFuture(Done.DONE).thenApplyAsync(begun -> store(), worker::execute);
+        return CompletableFuture.completedFuture(VoidResult.DONE).thenApplyAsync(begun -> store(), worker::execute);
     }
 
-    private Done store() {
+    private VoidResult store() {
         try {
             directory.setLastBackupMillis(known());
         } catch (StorageException e) {
             LOG.warn("the time of the last backup cannot be recorded: {}", e.getMessage());
         }
-        return Done.DONE;
+        return VoidResult.DONE;
     }
 
     private synchronized long known() {

@@ -5,17 +5,17 @@ import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Kinds;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.identity.FounderCheck;
+import dev.coracle.internal.identity.DuplicateClusterDetector;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Identity;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.version.VersionFloor;
+import dev.coracle.internal.rpc.RemoteMemberIdentity;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.version.DirectoryMinimumVersion;
 import dev.coracle.node.StorageException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -24,26 +24,26 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Prepares the data directory at startup. An existing directory is checked against the settings, and an empty one is
- * initialized by {@link NewMember}.
+ * initialized by {@link NewMemberInitializer}.
  */
 final class DirectorySetup {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    private final Settings<?, ?, ?> settings;
+    private final MemberConfiguration<?, ?, ?> settings;
     private final DataDirectory directory;
-    private final SeedCalls seeds;
-    private final NewMember newMember;
+    private final SeedAddressClient seeds;
+    private final NewMemberInitializer newMember;
 
     DirectorySetup(
-            Settings<?, ?, ?> settings,
+            MemberConfiguration<?, ?, ?> settings,
             World world,
             World.Worker worker,
             DataDirectory directory,
             CompletableFuture<StopReason> stopped) {
         this.settings = settings;
         this.directory = directory;
-        seeds = new SeedCalls(settings, world, worker, stopped);
-        newMember = new NewMember(settings, world, worker, directory, seeds, stopped);
+        seeds = new SeedAddressClient(settings, world, worker, stopped);
+        newMember = new NewMemberInitializer(settings, world, worker, directory, seeds, stopped);
     }
 
     /** Returns the directory's cluster file, creating it first if the member is new. */
@@ -53,10 +53,12 @@ final class DirectorySetup {
             found = directory.change(file -> file.withState(ClusterFile.State.LEFT));
         }
         if (found != null && found.state() == ClusterFile.State.LEFT) {
-            if (!(settings.mode instanceof Settings.Mode.Join || settings.mode instanceof Settings.Mode.Founders)) {
+            if (!(settings.mode instanceof MemberConfiguration.Mode.Join
+                    || settings.mode instanceof MemberConfiguration.Mode.Founders)) {
                 throw new StartException(
                         StartException.Kind.LEFT,
-                        settings.name("dataDirectory") + ": " + directory.path() + " holds " + Ids.nameOf(found.id())
+                        settings.name("dataDirectory") + ": " + directory.path() + " holds "
+                                + MemberIds.nameOf(found.id())
                                 + ", which left the cluster or was removed from it. To take part again, start it with "
                                 + settings.name("join")
                                 + ": it becomes a new node then, and the old data is set aside");
@@ -67,8 +69,8 @@ final class DirectorySetup {
         directory.lockParts(settings.isOnDisk());
         if (found != null) {
             requireNoContradiction(found);
-            VersionFloor.requireAtStart(settings, directory);
-            FounderCheck.requireReleased(settings, directory);
+            DirectoryMinimumVersion.requireAtStart(settings, directory);
+            DuplicateClusterDetector.requireReleased(settings, directory);
             requireSameCluster(found);
             directory.setPromisedIncarnation(0);
             return found;
@@ -89,7 +91,7 @@ final class DirectorySetup {
                     + " that identifies its owner. Put that file back if it was moved; otherwise give the node an empty"
                     + " directory");
         }
-        if (directory.holdsSnapshot() && !(settings.mode instanceof Settings.Mode.Join)) {
+        if (directory.holdsSnapshot() && !(settings.mode instanceof MemberConfiguration.Mode.Join)) {
             // Refuse to start: the new cluster would delete the snapshot, which may be the last copy of the state.
             throw new StorageException("there is a snapshot in " + directory.snapshots() + " and no file "
                     + ClusterFile.NAME + " that identifies its owner. Put the rest of the directory back if it was"
@@ -108,23 +110,24 @@ final class DirectorySetup {
      * where a pod has the same settings on its first start and on its return.
      */
     private boolean wasRemoved(ClusterFile found) throws StartException {
-        if (!(settings.mode instanceof Settings.Mode.Founders) || found.state() == ClusterFile.State.LEFT) {
+        if (!(settings.mode instanceof MemberConfiguration.Mode.Founders) || found.state() == ClusterFile.State.LEFT) {
             return false;
         }
         requireNoContradiction(found);
         boolean removed = seeds.wasRemoved(found);
         if (removed) {
-            LOG.info("{} was removed from its cluster, and joins it again with a new id", Ids.nameOf(found.id()));
+            LOG.info("{} was removed from its cluster, and joins it again with a new id", MemberIds.nameOf(found.id()));
         }
         return removed;
     }
 
     private void requireNoContradiction(ClusterFile found) throws StartException {
         String conflict = null;
-        if (!Kinds.mayShareCluster(settings.kind, found.kind())) {
-            conflict = settings.name("dataDirectory") + ": the cluster there runs " + Kinds.describe(found.kind())
-                    + ", but this member runs " + Kinds.describe(settings.kind)
-                    + (settings.isHost() ? ", which cannot continue the data of a single member" : "");
+        if (!ClusterKinds.mayShareCluster(settings.kind, found.kind())) {
+            conflict =
+                    settings.name("dataDirectory") + ": the cluster there runs " + ClusterKinds.describe(found.kind())
+                            + ", but this member runs " + ClusterKinds.describe(settings.kind)
+                            + (settings.isHost() ? ", which cannot continue the data of a single member" : "");
         } else if (settings.dialect != null && settings.dialect != found.dialect()) {
             conflict = settings.name("dialect") + ": " + ClusterFile.dialectText(settings.dialect)
                     + " is not the dialect of the cluster there, " + ClusterFile.dialectText(found.dialect());
@@ -134,12 +137,12 @@ final class DirectorySetup {
         } else if (settings.id != 0 && settings.id != found.id()) {
             conflict = settings.name("id") + ": " + Long.toUnsignedString(settings.id)
                     + " is not the id of the node there, " + Long.toUnsignedString(found.id());
-        } else if (settings.mode instanceof Settings.Mode.Listed listed
+        } else if (settings.mode instanceof MemberConfiguration.Mode.Listed listed
                 && found.firstMembers().size() > 1) {
             Member me = newMember.self(listed.members());
             if (me.id() != found.id()) {
-                conflict = settings.name("members") + ": the list says that this is " + Ids.nameOf(me.id())
-                        + ", there is " + Ids.nameOf(found.id());
+                conflict = settings.name("members") + ": the list says that this is " + MemberIds.nameOf(me.id())
+                        + ", there is " + MemberIds.nameOf(found.id());
             }
         }
         if (conflict != null) {
@@ -155,30 +158,30 @@ final class DirectorySetup {
      */
     private void requireSameCluster(ClusterFile found) throws StartException {
         boolean alone = found.peers().keySet().stream().allMatch(member -> member == found.id());
-        if (settings.mode instanceof Settings.Mode.Listed || found.dialect() != Dialect.NATIVE || !alone) {
+        if (settings.mode instanceof MemberConfiguration.Mode.Listed || found.dialect() != Dialect.NATIVE || !alone) {
             return;
         }
-        Map<String, byte[]> replies = seeds.callAll(settings.seedAddresses(), CallKind.IDENTIFY, Kinds.NONE);
+        Map<String, byte[]> replies = seeds.callAll(settings.seedAddresses(), CallKind.IDENTIFY, ClusterKinds.NONE);
         replies.values().removeIf(reply -> belongsTo(settings.ignoreCluster, reply));
         if (!replies.isEmpty() && replies.values().stream().noneMatch(reply -> belongsTo(found.clusterId(), reply))) {
             throw contradiction(settings.name(modeSetting()) + ": "
                     + String.join(", ", replies.keySet()) + " belongs to another cluster than "
-                    + Ids.nameOf(found.id()) + " in " + directory.path() + ", which is alone in its own. To"
+                    + MemberIds.nameOf(found.id()) + " in " + directory.path() + ", which is alone in its own. To"
                     + " join that other cluster, start with an empty directory; to keep this one, do not"
                     + " name the address");
         }
     }
 
     private String modeSetting() {
-        if (settings.mode instanceof Settings.Mode.Founders) {
+        if (settings.mode instanceof MemberConfiguration.Mode.Founders) {
             return "founders";
         }
-        return settings.mode instanceof Settings.Mode.Join ? "join" : "bootstrap";
+        return settings.mode instanceof MemberConfiguration.Mode.Join ? "join" : "bootstrap";
     }
 
     private static boolean belongsTo(long clusterId, byte[] identity) {
         try {
-            return Identity.read(new ByteReader(identity)).clusterId() == clusterId;
+            return RemoteMemberIdentity.read(new ByteReader(identity)).clusterId() == clusterId;
         } catch (ByteReader.MalformedException e) {
             return false;
         }

@@ -1,13 +1,13 @@
 package dev.coracle.internal.process;
 
-import dev.coracle.internal.local.Contacts;
-import dev.coracle.internal.local.Endpoint;
+import dev.coracle.internal.local.LateBoundNetwork;
+import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.member.GroupObserver;
 import dev.coracle.internal.membership.MembershipRecorder;
-import dev.coracle.internal.membership.RootProtocol;
+import dev.coracle.internal.membership.RootMembershipProtocol;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
-import dev.coracle.internal.version.VersionFloor;
+import dev.coracle.internal.version.DirectoryMinimumVersion;
 
 /**
  * Forwards each applied membership of the root group to the process's components and to the group's own observer. Runs
@@ -15,11 +15,11 @@ import dev.coracle.internal.version.VersionFloor;
  */
 final class MembershipObserver {
     private final long id;
-    private final Contacts contacts;
-    private final Endpoint network;
-    private final RootProtocol protocol;
+    private final MemberAddressTracker contacts;
+    private final LateBoundNetwork network;
+    private final RootMembershipProtocol protocol;
     private final MembershipRecorder recorder;
-    private final VersionFloor floor;
+    private final DirectoryMinimumVersion floor;
     private final GroupObserver group;
 
     /** The last applied membership. */
@@ -27,11 +27,11 @@ final class MembershipObserver {
 
     MembershipObserver(
             long id,
-            Contacts contacts,
-            Endpoint network,
-            RootProtocol protocol,
+            MemberAddressTracker contacts,
+            LateBoundNetwork network,
+            RootMembershipProtocol protocol,
             MembershipRecorder recorder,
-            VersionFloor floor,
+            DirectoryMinimumVersion floor,
             GroupObserver group) {
         this.id = id;
         this.contacts = contacts;

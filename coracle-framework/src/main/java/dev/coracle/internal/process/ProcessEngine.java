@@ -9,63 +9,63 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.backup.BackupSender;
-import dev.coracle.internal.backup.LastBackup;
+import dev.coracle.internal.backup.LastBackupTracker;
+import dev.coracle.internal.base.ClusterKinds;
 import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.base.Kinds;
 import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.ShapeFile;
 import dev.coracle.internal.future.CallbackDispatcher;
-import dev.coracle.internal.identity.CopyCheck;
-import dev.coracle.internal.identity.FounderCheck;
-import dev.coracle.internal.identity.PeerAdmission;
-import dev.coracle.internal.local.Contacts;
-import dev.coracle.internal.local.Endpoint;
-import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.identity.CopiedDirectoryDetector;
+import dev.coracle.internal.identity.DuplicateClusterDetector;
+import dev.coracle.internal.identity.MemberConnectionAdmission;
+import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
-import dev.coracle.internal.local.Lifecycle;
-import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.local.LateBoundNetwork;
+import dev.coracle.internal.local.MemberAddressTracker;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.member.GroupContext;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
-import dev.coracle.internal.member.NodeStart;
-import dev.coracle.internal.membership.Announcer;
-import dev.coracle.internal.membership.LeaderSearch;
+import dev.coracle.internal.member.NodeStarter;
+import dev.coracle.internal.membership.AddressAnnouncer;
+import dev.coracle.internal.membership.LeaderlessPeerSearch;
+import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.membership.MembershipRecorder;
 import dev.coracle.internal.membership.MovedMemberSearch;
-import dev.coracle.internal.membership.NativeMembership;
-import dev.coracle.internal.membership.Promotion;
-import dev.coracle.internal.membership.RootProtocol;
+import dev.coracle.internal.membership.NativeMembershipProtocol;
+import dev.coracle.internal.membership.RootMembershipProtocol;
 import dev.coracle.internal.raftify.AddressDiscovery;
 import dev.coracle.internal.raftify.RaftifyFormat;
 import dev.coracle.internal.raftify.RaftifyForwarder;
-import dev.coracle.internal.raftify.RaftifyLeader;
-import dev.coracle.internal.raftify.RaftifyLeaderRules;
-import dev.coracle.internal.raftify.RaftifyMembership;
+import dev.coracle.internal.raftify.RaftifyLeaderProxy;
+import dev.coracle.internal.raftify.RaftifyMembershipPolicy;
+import dev.coracle.internal.raftify.RaftifyMembershipProtocol;
 import dev.coracle.internal.raftify.RaftifyService;
 import dev.coracle.internal.raftify.RemovalDetector;
-import dev.coracle.internal.request.ForeignLeaders;
-import dev.coracle.internal.request.NewcomerCheck;
+import dev.coracle.internal.request.ForeignLeaderForwarder;
+import dev.coracle.internal.request.NewMemberCompatibilityCheck;
 import dev.coracle.internal.request.RequestTimer;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.Timing;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
-import dev.coracle.internal.state.NativeFormat;
-import dev.coracle.internal.state.Replica;
-import dev.coracle.internal.status.HostedGroups;
+import dev.coracle.internal.state.NativeLogFormat;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.status.HostedGroupsStatus;
 import dev.coracle.internal.tls.CertificateRoles;
-import dev.coracle.internal.tls.MemberCertificate;
-import dev.coracle.internal.version.CheckpointSwitch;
+import dev.coracle.internal.tls.MemberCertificateChecker;
+import dev.coracle.internal.version.CheckpointEnabler;
+import dev.coracle.internal.version.DirectoryMinimumVersion;
 import dev.coracle.internal.version.GroupVersions;
 import dev.coracle.internal.version.MemberVersions;
 import dev.coracle.internal.version.RequireVersionTask;
+import dev.coracle.internal.version.RequiredVersionRaiser;
 import dev.coracle.internal.version.VersionCall;
-import dev.coracle.internal.version.VersionFloor;
-import dev.coracle.internal.version.VersionRaise;
-import dev.coracle.internal.world.Waits;
+import dev.coracle.internal.world.BlockingWaits;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.Transport;
@@ -87,37 +87,38 @@ import org.jspecify.annotations.Nullable;
  * no component references the engine.
  */
 public final class ProcessEngine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
-    private final Settings<C, R, S> settings;
+    private final MemberConfiguration<C, R, S> settings;
     private final World world;
-    private final Hosting hosting;
+    private final HostingHooks hosting;
     private final DataDirectory directory;
-    private final MemberCertificate certificate;
-    private final Lifecycle lifecycle;
+    private final MemberCertificateChecker certificate;
+    private final MemberLifecycle lifecycle;
     private final World.Worker worker;
     private final RequestTimer timer;
-    private final Timing timing;
+    private final MemberTiming timing;
 
-    private final Endpoint network = new Endpoint();
-    private final Contacts contacts;
-    private final VersionFloor floor;
+    private final LateBoundNetwork network = new LateBoundNetwork();
+    private final MemberAddressTracker contacts;
+    private final DirectoryMinimumVersion floor;
     private final MemberVersions versions;
-    private final FounderCheck founderCheck;
+    private final DuplicateClusterDetector founderCheck;
     private final MembershipRecorder recorder;
-    private final RootProtocol protocol;
+    private final RootMembershipProtocol protocol;
     private final BackupSender backups;
     private final BackupRecorder lastBackup;
 
-    private final NodeSlot node;
+    private final RaftNodeHolder node;
     private final GroupEngine<C, R, S> root;
 
-    /** Starts a process's components and its root group. See {@link MemberStart#start} for when this method returns. */
+    /** Starts a process's components and its root group. See {@link MemberStarter#start} for when this method returns. */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> ProcessEngine<C, R, S> start(
-            Settings<C, R, S> settings, World world) throws StartException, StorageException {
-        return start(settings, world, Hosting.SINGLE);
+            MemberConfiguration<C, R, S> settings, World world) throws StartException, StorageException {
+        return start(settings, world, HostingHooks.SINGLE);
     }
 
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> ProcessEngine<C, R, S> start(
-            Settings<C, R, S> settings, World world, Hosting hosting) throws StartException, StorageException {
+            MemberConfiguration<C, R, S> settings, World world, HostingHooks hosting)
+            throws StartException, StorageException {
         DataDirectory directory = open(settings, world.disk());
         MemberResources resources = newResources(settings, world, directory, hosting);
         boolean started = false;
@@ -126,18 +127,18 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
             if (settings.certificateRoles && settings.channelCredentials != null) {
                 settings.channelCredentials = CertificateRoles.checkingSigners(settings.channelCredentials);
             }
-            MemberCertificate certificate = new MemberCertificate(
+            MemberCertificateChecker certificate = new MemberCertificateChecker(
                     settings.serverCredentials, settings.channelCredentials, settings.certificateRoles, world.clock());
             ClusterFile file = new DirectorySetup(
                             settings, world, resources.worker, directory, resources.lifecycle.stopped())
                     .prepare(deadlineNanos);
-            if (settings.mode instanceof Settings.Mode.Founders) {
+            if (settings.mode instanceof MemberConfiguration.Mode.Founders) {
                 // Restart the deadline. The wait for the founders is unbounded, and must not use up the time for
                 // joining.
                 deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
             }
-            settings.kind = Kinds.moreSpecific(settings.kind, file.kind());
-            ShapeFile shape = new ShapeFile(world.disk(), directory);
+            settings.kind = ClusterKinds.moreSpecific(settings.kind, file.kind());
+            CodecSchemaFile shape = new CodecSchemaFile(world.disk(), directory);
             shape.check(settings);
             RandomSource backoff = new SplittableRandom(world.random().nextLong())::nextInt;
             long startNonce = world.random().nextLong();
@@ -155,7 +156,8 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
     }
 
     /** Opens and locks the data directory. */
-    private static DataDirectory open(Settings<?, ?, ?> settings, Disk disk) throws StartException, StorageException {
+    private static DataDirectory open(MemberConfiguration<?, ?, ?> settings, Disk disk)
+            throws StartException, StorageException {
         Path path = settings.dataDirectory;
         if (path == null) {
             return DataDirectory.inMemory();
@@ -168,7 +170,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
 
     /** Creates the root group's resources, which from now on are responsible for unlocking the directory. */
     private static MemberResources newResources(
-            Settings<?, ?, ?> settings, World world, DataDirectory directory, Hosting hosting) {
+            MemberConfiguration<?, ?, ?> settings, World world, DataDirectory directory, HostingHooks hosting) {
         try {
             CallbackDispatcher callbacks = new CallbackDispatcher(world.threads(), settings.callbackExecutor);
             String name = String.valueOf(directory.path().getFileName());
@@ -186,13 +188,13 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
     }
 
     private ProcessEngine(
-            Settings<C, R, S> settings,
+            MemberConfiguration<C, R, S> settings,
             World world,
             MemberResources resources,
             DataDirectory directory,
-            ShapeFile shape,
-            MemberCertificate certificate,
-            Hosting hosting)
+            CodecSchemaFile shape,
+            MemberCertificateChecker certificate,
+            HostingHooks hosting)
             throws StorageException {
         this.settings = settings;
         this.world = world;
@@ -204,27 +206,28 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         timer = resources.timer;
         timing = resources.timing;
         GroupIdentity identity = directory.member().withKind(settings.kind).identity();
-        node = new NodeSlot(identity.id(), lifecycle);
+        node = new RaftNodeHolder(identity.id(), lifecycle);
 
         long firstSequence = world.random().nextLong();
         RaftifyFormat raftify = identity.dialect() == Dialect.RAFT_RS ? new RaftifyFormat(firstSequence) : null;
         LongFunction<@Nullable String> hints =
                 id -> raftify == null ? directory.member().peers().get(id) : raftify.addressOf(id);
-        contacts = new Contacts(node, this::membership, directory, hints, network, worker, timing);
+        contacts = new MemberAddressTracker(node, this::membership, directory, hints, network, worker, timing);
         VersionCall versionCall = new VersionCall(network, timer, timing);
-        floor = new VersionFloor(settings.version(), directory, this::membership, versionCall, worker);
+        floor = new DirectoryMinimumVersion(settings.version(), directory, this::membership, versionCall, worker);
         versions = new MemberVersions(
                 settings, node, this::membership, directory, contacts, versionCall, worker, timer, timing);
-        founderCheck = new FounderCheck(
+        founderCheck = new DuplicateClusterDetector(
                 settings, directory, world.clock(), worker, node::hasReplayed, this::wasAlwaysAlone, lifecycle::stop);
 
         RaftifyForwarder forwarder = raftify == null ? null : newForwarder(raftify);
         GroupContext.DialectRules dialect = raftify == null || forwarder == null
-                ? new GroupContext.DialectRules(NativeFormat.INSTANCE, hosting.leaderRules(), ForeignLeaders.NONE)
-                : new GroupContext.DialectRules(raftify, new RaftifyLeaderRules(), forwarder);
-        GroupStorage storage = new DirectoryStorage(settings, world, directory, shape, hosting);
+                ? new GroupContext.DialectRules(
+                        NativeLogFormat.INSTANCE, hosting.leaderRules(), ForeignLeaderForwarder.NONE)
+                : new GroupContext.DialectRules(raftify, new RaftifyMembershipPolicy(), forwarder);
+        GroupStorage storage = new RootGroupStorage(settings, world, directory, shape, hosting);
         GroupContext context =
-                new RootContext(identity, dialect, storage, new VersionRaise(floor, versionCall, timing));
+                new RootContext(identity, dialect, storage, new RequiredVersionRaiser(floor, versionCall, timing));
         root = new GroupEngine<>(settings, resources, node, context);
 
         recorder = new MembershipRecorder(node, root.replica(), directory, contacts, lifecycle, worker, timing);
@@ -235,16 +238,16 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         root.callbacks().forbidWaitsWhen(root.replica().tracker()::isInsideApply);
     }
 
-    private RootProtocol nativeProtocol() {
+    private RootMembershipProtocol nativeProtocol() {
         List<String> seeds = settings.seedAddresses();
-        Announcer announcer =
-                new Announcer(node, root.replica(), directory, root.view(), root.route(), network, worker, timing);
-        return new NativeMembership(
+        AddressAnnouncer announcer = new AddressAnnouncer(
+                node, root.replica(), directory, root.view(), root.route(), network, worker, timing);
+        return new NativeMembershipProtocol(
                 root.replica(),
                 directory,
                 announcer,
                 root.newPromotion(0),
-                new LeaderSearch(
+                new LeaderlessPeerSearch(
                         node,
                         root.replica(),
                         directory,
@@ -262,14 +265,14 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
     }
 
     private RaftifyForwarder newForwarder(RaftifyFormat format) {
-        return new RaftifyForwarder((id, address) -> new RaftifyLeader(
+        return new RaftifyForwarder((id, address) -> new RaftifyLeaderProxy(
                 node, root.replica(), directory, contacts, timer, timing, format, id, network.raftService(address)));
     }
 
-    private RootProtocol raftifyProtocol(RaftifyFormat format, RaftifyForwarder forwarder) {
+    private RootMembershipProtocol raftifyProtocol(RaftifyFormat format, RaftifyForwarder forwarder) {
         // The join request already asks for promotion. The member retries only if that request ended halfway.
-        Promotion promotion = root.newPromotion(timing.requestNanos());
-        return new RaftifyMembership(
+        LearnerPromoter promotion = root.newPromotion(timing.requestNanos());
+        return new RaftifyMembershipProtocol(
                 node,
                 root.replica(),
                 directory,
@@ -298,30 +301,32 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
 
     private void run(RandomSource backoff, long startNonce, long deadlineNanos)
             throws StartException, StorageException {
-        NodeStart nodeStart = root.prepare();
+        NodeStarter nodeStart = root.prepare();
         Network bound = bind(directory.member(), backoff);
         network.set(bound);
         StopReason early = lifecycle.stopReason();
         if (early != null) {
             // Close the network here, because the shutdown may have run before the network was set.
             bound.close();
-            throw Waits.stoppedDuringStart(early);
+            throw BlockingWaits.stoppedDuringStart(early);
         }
         ClusterFile file = directory.change(known -> known.withAddress(advertisedAddress(known, bound)));
         bound.advertise(file.address());
         certificate.watch(file.id(), file.address(), worker);
         bound.tellStarts(directory.recordStart(startNonce));
 
-        Replica<C, R> replica = root.replica();
+        ReplicatedState<C, R> replica = root.replica();
         MembershipObserver observer =
                 new MembershipObserver(node.id(), contacts, network, protocol, recorder, floor, root.observer());
         replica.begin(
-                settings.isHost() ? Membership.requiring(Version.ofHosts(false)) : protocol.initialMembership(file),
+                settings.isHost()
+                        ? Membership.requiring(CompatibilityVersion.ofHosts(false))
+                        : protocol.initialMembership(file),
                 current -> {
                     hosting.onMembership(current);
                     observer.onMembership(current);
                 });
-        new MemberStart(
+        new MemberStarter(
                         nodeStart,
                         node,
                         root.view(),
@@ -337,19 +342,19 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
                 .start(settings, deadlineNanos);
         versions.poll();
         if (file.kind().isEmpty()) {
-            KindRecorder.watch(replica.replayedKind(), settings.kind, node, directory, worker);
+            ClusterKindRecorder.watch(replica.replayedKind(), settings.kind, node, directory, worker);
         }
         if (settings.isOnDisk()) {
-            new CheckpointSwitch(node, replica, root.gate(), worker, timing).poll();
+            new CheckpointEnabler(node, replica, root.gate(), worker, timing).poll();
         }
     }
 
     /** Opens the port. Calls may arrive even before this returns. */
     private Network bind(ClusterFile file, RandomSource backoff) throws StartException {
-        Replica<C, R> replica = root.replica();
-        CopyCheck copies = new CopyCheck(contacts, directory, lifecycle, worker, timing);
-        PeerAdmission admission =
-                new PeerAdmission(file.id(), settings, replica, directory, contacts, copies, lifecycle);
+        ReplicatedState<C, R> replica = root.replica();
+        CopiedDirectoryDetector copies = new CopiedDirectoryDetector(contacts, directory, lifecycle, worker, timing);
+        MemberConnectionAdmission admission =
+                new MemberConnectionAdmission(file.id(), settings, replica, directory, contacts, copies, lifecycle);
         World.Binding binding = new World.Binding(
                 file.id(),
                 file.clusterId(),
@@ -361,9 +366,9 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
                 settings.snapshotBytesPerSecond,
                 backoff,
                 admission,
-                new PeerObserver(
+                new PeerConnectionObserver(
                         replica, contacts, copies, versions, founderCheck, root.departure(), lifecycle, worker),
-                hosting.calls(new CallDispatcher(
+                hosting.calls(new ProcessCallDispatcher(
                         root.calls(), admission, floor, backups, lastBackup, worker, settings, directory)),
                 settings.isHost()
                         ? null
@@ -397,7 +402,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         if (settings.advertiseAddress != null) {
             return settings.advertiseAddress;
         }
-        if (settings.mode instanceof Settings.Mode.Listed listed) {
+        if (settings.mode instanceof MemberConfiguration.Mode.Listed listed) {
             // The shared member list determines the address, regardless of the bind address.
             for (Member member : listed.members()) {
                 if (member.id() == file.id()) {
@@ -417,9 +422,9 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         private final GroupIdentity identity;
         private final DialectRules dialect;
         private final GroupStorage storage;
-        private final VersionRaise raise;
+        private final RequiredVersionRaiser raise;
 
-        RootContext(GroupIdentity identity, DialectRules dialect, GroupStorage storage, VersionRaise raise) {
+        RootContext(GroupIdentity identity, DialectRules dialect, GroupStorage storage, RequiredVersionRaiser raise) {
             this.identity = identity;
             this.dialect = dialect;
             this.storage = storage;
@@ -452,7 +457,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         }
 
         @Override
-        public GroupContacts contacts() {
+        public GroupAddressBook contacts() {
             return contacts;
         }
 
@@ -477,7 +482,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         }
 
         @Override
-        public NewcomerCheck newcomers() {
+        public NewMemberCompatibilityCheck newcomers() {
             return floor;
         }
 
@@ -492,7 +497,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         }
 
         @Override
-        public HostedGroups hostedGroups() {
+        public HostedGroupsStatus hostedGroups() {
             return hosting.groups();
         }
 
@@ -502,7 +507,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         }
 
         @Override
-        public LastBackup lastBackup() {
+        public LastBackupTracker lastBackup() {
             return lastBackup;
         }
 

@@ -2,14 +2,14 @@ package dev.coracle.internal.raftify;
 
 import dev.coracle.World;
 import dev.coracle.codec.CodecException;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.local.Contacts;
-import dev.coracle.internal.local.Endpoint;
-import dev.coracle.internal.local.MemberView;
-import dev.coracle.internal.local.NodeSlot;
-import dev.coracle.internal.settings.Timing;
-import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.local.LateBoundNetwork;
+import dev.coracle.internal.local.MemberAddressTracker;
+import dev.coracle.internal.local.MembershipView;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.ReplicatedState;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -20,30 +20,30 @@ import org.slf4j.LoggerFactory;
 
 /** Learns member addresses that are missing from a raft-rs log, from other members or from an operator. */
 public final class AddressDiscovery {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    private final NodeSlot node;
-    private final Replica<?, ?> replica;
+    private final RaftNodeHolder node;
+    private final ReplicatedState<?, ?> replica;
     private final DataDirectory directory;
-    private final Contacts contacts;
-    private final MemberView view;
+    private final MemberAddressTracker contacts;
+    private final MembershipView view;
     private final RaftifyFormat format;
-    private final Endpoint network;
+    private final LateBoundNetwork network;
     private final World.Worker worker;
-    private final Timing timing;
+    private final MemberTiming timing;
 
     private final AtomicBoolean querying = new AtomicBoolean();
 
     public AddressDiscovery(
-            NodeSlot node,
-            Replica<?, ?> replica,
+            RaftNodeHolder node,
+            ReplicatedState<?, ?> replica,
             DataDirectory directory,
-            Contacts contacts,
-            MemberView view,
+            MemberAddressTracker contacts,
+            MembershipView view,
             RaftifyFormat format,
-            Endpoint network,
+            LateBoundNetwork network,
             World.Worker worker,
-            Timing timing) {
+            MemberTiming timing) {
         this.node = node;
         this.replica = replica;
         this.directory = directory;
@@ -64,13 +64,13 @@ public final class AddressDiscovery {
         if (node.hasStopped() || others.isEmpty() || !lacksAddresses() || !querying.compareAndSet(false, true)) {
             return;
         }
-        var unused = new RaftifyRounds(network, worker, timing.clock())
+        var unused = new RaftifyRequestRetrier(network, worker, timing.clock())
                 .requestId(others, directory.member().address(), timing.requestDeadlineNanos())
                 .whenComplete((response, error) -> {
                     querying.set(false);
                     try {
                         if (response != null) {
-                            onFound.accept(RaftifyLeader.addresses(response.peers()));
+                            onFound.accept(RaftifyLeaderProxy.addresses(response.peers()));
                         }
                     } catch (CodecException e) {
                         LOG.debug("cannot decode a raftify response", e);

@@ -6,13 +6,13 @@ import dev.coracle.codec.Bincode;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.RaftRsConfChangeCodec;
 import dev.coracle.codec.SocketAddresses;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Logging;
-import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.state.ClientSessionTable;
+import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.MemberTable;
-import dev.coracle.internal.state.Sessions;
-import dev.coracle.internal.state.SnapshotHead;
+import dev.coracle.internal.state.SnapshotHeader;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Bytes;
@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * recognize its own entries when another node is the leader.
  */
 public final class RaftifyFormat implements LogFormat {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private static final long MIN_SEQUENCE = 1L << 32;
 
@@ -77,8 +77,8 @@ public final class RaftifyFormat implements LogFormat {
     }
 
     @Override
-    public Envelope decode(byte[] data) {
-        return new Envelope.Command(data);
+    public EntryEnvelope decode(byte[] data) {
+        return new EntryEnvelope.Command(data);
     }
 
     @Override
@@ -150,7 +150,7 @@ public final class RaftifyFormat implements LogFormat {
      * log.
      */
     MemberTable table(ConfState configuration, MemberTable before) {
-        SortedMap<Long, MemberTable.Details> updates = Ids.byId();
+        SortedMap<Long, MemberTable.Details> updates = MemberIds.byId();
         addresses.forEach((id, address) -> {
             MemberTable.Details known = before.member(id);
             if (known == null || known.address().isEmpty()) {
@@ -172,7 +172,7 @@ public final class RaftifyFormat implements LogFormat {
 
     @Override
     public SortedMap<Long, MemberTable.Details> memberUpdates(ConfChangeV2 change) {
-        SortedMap<Long, MemberTable.Details> updates = Ids.byId();
+        SortedMap<Long, MemberTable.Details> updates = MemberIds.byId();
         List<InetSocketAddress> found = List.of();
         if (!change.context().isEmpty()) {
             try {
@@ -211,10 +211,10 @@ public final class RaftifyFormat implements LogFormat {
     }
 
     @Override
-    public void writeHead(SnapshotHead head, OutputStream out) {}
+    public void writeHead(SnapshotHeader head, OutputStream out) {}
 
     @Override
-    public SnapshotHead readHead(InputStream in, ConfState configuration, MemberTable before) {
-        return new SnapshotHead(table(configuration, before), Sessions.none(), null);
+    public SnapshotHeader readHead(InputStream in, ConfState configuration, MemberTable before) {
+        return new SnapshotHeader(table(configuration, before), ClientSessionTable.none(), null);
     }
 }

@@ -1,17 +1,17 @@
 package dev.coracle.internal.raftify;
 
-import dev.coracle.internal.request.Attempt;
-import dev.coracle.internal.request.ForeignLeaders;
-import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.request.ForeignLeaderForwarder;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.transport.grpc.CallException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Remembers which members run raftify, and forwards tasks to them when they lead. */
-public final class RaftifyForwarder implements ForeignLeaders {
+public final class RaftifyForwarder implements ForeignLeaderForwarder {
     /** Creates the proxy for a leader that runs raftify. */
     public interface Leaders {
-        RaftifyLeader at(long id, String address);
+        RaftifyLeaderProxy at(long id, String address);
     }
 
     private final Leaders leaders;
@@ -24,7 +24,7 @@ public final class RaftifyForwarder implements ForeignLeaders {
     }
 
     @Override
-    public boolean forward(Attempt<?> attempt, long leader, String address) {
+    public boolean forward(RetryingRequest<?> attempt, long leader, String address) {
         if (!addresses.contains(address)) {
             return false;
         }
@@ -34,7 +34,7 @@ public final class RaftifyForwarder implements ForeignLeaders {
 
     @Override
     public boolean recognize(Throwable error, String address) {
-        if (!Calls.is(CallException.Kind.UNKNOWN_METHOD, error)) {
+        if (!RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, error)) {
             return false;
         }
         // Return true even if a concurrent call has already added the address, because this call must be retried too.

@@ -18,26 +18,26 @@ import dev.coracle.codec.raftify.ProposeResponse;
 import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.codec.raftify.ResultCode;
-import dev.coracle.internal.application.ApplicationCode;
+import dev.coracle.internal.application.ApplicationCodeGuard;
 import dev.coracle.internal.backup.SnapshotTaker;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Logging;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.command.ProposeTask;
-import dev.coracle.internal.local.MemberView;
-import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.local.MembershipView;
+import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.membership.ChangeMembersTask;
+import dev.coracle.internal.membership.JoinTicket;
 import dev.coracle.internal.membership.LeaveJointTask;
 import dev.coracle.internal.membership.ReserveIdTask;
-import dev.coracle.internal.membership.RootProtocol;
-import dev.coracle.internal.membership.Ticket;
-import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.membership.RootMembershipProtocol;
+import dev.coracle.internal.request.LeaderRoute;
 import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.request.Route;
-import dev.coracle.internal.settings.Needs;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.state.Replica;
-import dev.coracle.internal.status.LocalStatus;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.status.MemberStatusProvider;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -58,32 +58,32 @@ import org.slf4j.LoggerFactory;
  * only from the log, and raftify nodes cannot join.
  */
 public final class RaftifyService<C, R extends @Nullable Object> implements RaftServiceHandler {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private static final long POLL_NANOS = 5_000_000;
 
-    private final NodeSlot node;
-    private final Replica<?, ?> replica;
-    private final MemberView view;
-    private final Route route;
+    private final RaftNodeHolder node;
+    private final ReplicatedState<?, ?> replica;
+    private final MembershipView view;
+    private final LeaderRoute route;
     private final VersionGate gate;
-    private final RootProtocol protocol;
-    private final LocalStatus localStatus;
+    private final RootMembershipProtocol protocol;
+    private final MemberStatusProvider localStatus;
     private final SnapshotTaker snapshots;
     private final World.Worker worker;
-    private final Settings<C, R, ?> settings;
+    private final MemberConfiguration<C, R, ?> settings;
 
     public RaftifyService(
-            NodeSlot node,
-            Replica<?, ?> replica,
-            MemberView view,
-            Route route,
+            RaftNodeHolder node,
+            ReplicatedState<?, ?> replica,
+            MembershipView view,
+            LeaderRoute route,
             VersionGate gate,
-            RootProtocol protocol,
-            LocalStatus localStatus,
+            RootMembershipProtocol protocol,
+            MemberStatusProvider localStatus,
             SnapshotTaker snapshots,
             World.Worker worker,
-            Settings<C, R, ?> settings) {
+            MemberConfiguration<C, R, ?> settings) {
         this.node = node;
         this.replica = replica;
         this.view = view;
@@ -99,7 +99,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
     @Override
     public void requestId(RequestIdArgs args, Reply<RequestIdResponse> reply) {
         // raftify's request has no cluster name, so this cluster's is assumed.
-        LeaderTask<Ticket> task = new ReserveIdTask(settings.clusterName, args.raftAddr(), 0);
+        LeaderTask<JoinTicket> task = new ReserveIdTask(settings.clusterName, args.raftAddr(), 0);
         sendToLeader(
                 task,
                 ticket -> {
@@ -141,7 +141,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
         for (int i = 0; i < Math.min(ids.size(), changes.size()); i++) {
             resolved.add(new ConfChangeSingle(changes.get(i).type(), ids.get(i)));
         }
-        boolean applied = RaftifyLeader.isApplied(replica.membership().configuration(), resolved);
+        boolean applied = RaftifyLeaderProxy.isApplied(replica.membership().configuration(), resolved);
         if (applied || node.hasStopped() || route.nanoTime() - deadlineNanos >= 0) {
             reply.done(new ChangeConfigResponse(ChangeConfigResultType.SUCCESS, ids, peers(), ""));
         } else {
@@ -177,10 +177,10 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
                     + settings.maxEntryBytes);
             return;
         }
-        Needs needed;
+        CommandRequirements needed;
         try {
             // A command that members cannot apply must not enter the log.
-            needed = ApplicationCode.check(command, settings.commands, settings::checkCommand);
+            needed = ApplicationCodeGuard.check(command, settings.commands, settings::checkCommand);
         } catch (CommandRefusedException e) {
             answer.accept("msg: the command was refused: " + e.getMessage());
             return;
@@ -188,10 +188,14 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
             answer.accept("msg: not a valid command: " + e.getMessage());
             return;
         }
-        var outcome = Replies.<R>of(result -> answer.accept(""), failure -> answer.accept(failure.text()));
+        var outcome = ReplyCallbacks.<R>of(result -> answer.accept(""), failure -> answer.accept(failure.text()));
         LeaderTask<R> task = new ProposeTask<>(replica.format().wrap(command), settings.results);
         long deadlineNanos = deadlineNanos();
-        gate.pass(needed.version(), deadlineNanos, outcome, new Attempt<>(route, task, deadlineNanos, outcome)::begin);
+        gate.pass(
+                needed.version(),
+                deadlineNanos,
+                outcome,
+                new RetryingRequest<>(route, task, deadlineNanos, outcome)::begin);
     }
 
     @Override
@@ -219,7 +223,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
      * are omitted.
      */
     private Bytes peers() {
-        SortedMap<Long, dev.coracle.codec.Peers.Peer> peers = Ids.byId();
+        SortedMap<Long, dev.coracle.codec.Peers.Peer> peers = MemberIds.byId();
         for (Member member : view.members()) {
             try {
                 peers.put(
@@ -234,7 +238,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
 
     @Override
     public void setPeers(Peers peers, Reply<Empty> reply) {
-        SortedMap<Long, String> addresses = Ids.byId();
+        SortedMap<Long, String> addresses = MemberIds.byId();
         for (Peer peer : peers.peers()) {
             try {
                 addresses.put(peer.nodeId(), SocketAddresses.format(SocketAddresses.parse(peer.addr())));
@@ -259,7 +263,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
     public void debugNode(Reply<DebugNodeResponse> reply) {
         localStatus.status(
                 deadlineNanos(),
-                Replies.of(
+                ReplyCallbacks.of(
                         status -> reply.done(new DebugNodeResponse(status.toJson())),
                         failure -> reply.failed(failure.text())));
     }
@@ -267,12 +271,13 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
     @Override
     public void createSnapshot(Reply<Empty> reply) {
         snapshots.take(
-                deadlineNanos(), Replies.of(index -> reply.done(new Empty()), failure -> reply.failed(failure.text())));
+                deadlineNanos(),
+                ReplyCallbacks.of(index -> reply.done(new Empty()), failure -> reply.failed(failure.text())));
     }
 
     private <T extends @Nullable Object> void sendToLeader(
             LeaderTask<T> task, Consumer<? super T> done, Consumer<Failure> failed) {
-        new Attempt<>(route, task, deadlineNanos(), Replies.of(done, failed)).begin();
+        new RetryingRequest<>(route, task, deadlineNanos(), ReplyCallbacks.of(done, failed)).begin();
     }
 
     private long deadlineNanos() {

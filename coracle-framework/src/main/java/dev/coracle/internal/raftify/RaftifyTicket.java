@@ -10,8 +10,8 @@ import dev.coracle.codec.InitialRole;
 import dev.coracle.codec.Peers;
 import dev.coracle.codec.SocketAddresses;
 import dev.coracle.codec.raftify.RequestIdResponse;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.world.Waits;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.world.BlockingWaits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -41,9 +41,9 @@ public record RaftifyTicket(long id, List<Member> members) {
         RaftifyTicket ticket;
         try {
             SocketAddresses.parse(ownAddress);
-            CompletableFuture<RequestIdResponse> response =
-                    new RaftifyRounds(caller, worker, world.clock()).requestId(addresses, ownAddress, deadlineNanos);
-            ticket = of(Waits.forTicket(world.threads(), response, stopped));
+            CompletableFuture<RequestIdResponse> response = new RaftifyRequestRetrier(caller, worker, world.clock())
+                    .requestId(addresses, ownAddress, deadlineNanos);
+            ticket = of(BlockingWaits.forTicket(world.threads(), response, stopped));
         } catch (CodecException | IllegalArgumentException e) {
             throw new StartException(StartException.Kind.REFUSED, "cannot join: " + e.getMessage(), e);
         }
@@ -51,7 +51,7 @@ public record RaftifyTicket(long id, List<Member> members) {
             if (member.id() == ticket.id) {
                 throw new StartException(
                         StartException.Kind.REFUSED,
-                        ownAddress + " is the address of " + Ids.nameOf(ticket.id)
+                        ownAddress + " is the address of " + MemberIds.nameOf(ticket.id)
                                 + " of the cluster, whose votes and entries would be lost with an empty directory."
                                 + " Start it with its original directory. To join as a new node, remove that member"
                                 + " first or use another address");
@@ -71,7 +71,7 @@ public record RaftifyTicket(long id, List<Member> members) {
         if (response.reservedId() == response.leaderId()) {
             throw new StartException(
                     StartException.Kind.REFUSED,
-                    "the leader, " + Ids.nameOf(response.leaderId())
+                    "the leader, " + MemberIds.nameOf(response.leaderId())
                             + ", offered its own id: a raftify node that joined from a snapshot does not list itself."
                             + " Transfer leadership to another node and join again");
         }

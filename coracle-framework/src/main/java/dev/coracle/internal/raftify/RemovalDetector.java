@@ -2,12 +2,12 @@ package dev.coracle.internal.raftify;
 
 import dev.coracle.Caller;
 import dev.coracle.World;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.local.Contacts;
-import dev.coracle.internal.local.NodeSlot;
-import dev.coracle.internal.membership.Departure;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.local.MemberAddressTracker;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.membership.MemberRemovalHandler;
 import dev.coracle.internal.state.Membership;
-import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
@@ -31,10 +31,10 @@ public final class RemovalDetector {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    private final NodeSlot node;
-    private final Replica<?, ?> replica;
-    private final Contacts contacts;
-    private final Departure departure;
+    private final RaftNodeHolder node;
+    private final ReplicatedState<?, ?> replica;
+    private final MemberAddressTracker contacts;
+    private final MemberRemovalHandler departure;
     private final World.Worker worker;
     private final Caller caller;
     private final long electionNanos;
@@ -43,10 +43,10 @@ public final class RemovalDetector {
     private int leaderlessChecks;
 
     public RemovalDetector(
-            NodeSlot node,
-            Replica<?, ?> replica,
-            Contacts contacts,
-            Departure departure,
+            RaftNodeHolder node,
+            ReplicatedState<?, ?> replica,
+            MemberAddressTracker contacts,
+            MemberRemovalHandler departure,
             World.Worker worker,
             Caller caller,
             long electionNanos) {
@@ -78,7 +78,7 @@ public final class RemovalDetector {
         if (!configuration.contains(node.id())) {
             return; // This member is still joining, or its log already has the removal.
         }
-        SortedMap<Long, String> voters = Ids.byId();
+        SortedMap<Long, String> voters = MemberIds.byId();
         for (long voter : configuration.voters()) {
             String address = contacts.addressOf(voter);
             if (voter != node.id() && address != null) {

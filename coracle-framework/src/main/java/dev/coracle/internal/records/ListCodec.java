@@ -36,7 +36,7 @@ public final class ListCodec<T extends @Nullable Object>
 
     @Override
     public List<T> decodeResult(byte[] bytes) {
-        return read(bytes, Codec.of(element::encode, each -> Results.decode(element, each)));
+        return read(bytes, Codec.of(element::encode, each -> LenientResultDecoder.decode(element, each)));
     }
 
     private List<T> read(byte[] bytes, Codec<T> decoder) {

@@ -16,7 +16,7 @@ public final class NullableCodec<T> implements Codec.LenientForResults<@Nullable
     public NullableCodec(Codec<T> values) {
         this.values = values;
         this.guarded = Codec.of(values::encode, values::decode);
-        this.lenient = Codec.of(values::encode, bytes -> Results.decode(values, bytes));
+        this.lenient = Codec.of(values::encode, bytes -> LenientResultDecoder.decode(values, bytes));
     }
 
     /** Returns the codec for non-null values. */

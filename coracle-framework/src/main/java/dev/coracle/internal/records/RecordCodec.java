@@ -45,14 +45,14 @@ import java.util.Objects;
  */
 public final class RecordCodec<T> implements Codec.Plain<T>, Codec.LenientForResults<T> {
     private final Class<T> type;
-    private final ValueType values;
+    private final TypeEncoding values;
 
     public RecordCodec(Class<T> type) {
-        if (!JavaType.isComposite(type)) {
+        if (!ResolvedJavaType.isComposite(type)) {
             throw new IllegalArgumentException(type.getTypeName() + ": it must be a record or a sealed interface");
         }
         this.type = type;
-        this.values = new ValueTypes().of(JavaType.of(type), type.getSimpleName());
+        this.values = new TypeEncodingResolver().of(ResolvedJavaType.of(type), type.getSimpleName());
     }
 
     Class<T> type() {
@@ -82,7 +82,7 @@ public final class RecordCodec<T> implements Codec.Plain<T>, Codec.LenientForRes
         Object value;
         try {
             value = values.read(in);
-            ValueTypes.require(in.atEnd(), "more bytes follow its end");
+            TypeEncodingResolver.require(in.atEnd(), "more bytes follow its end");
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
                     type.getSimpleName() + " of " + bytes.length + " bytes: " + e.getMessage(), e);

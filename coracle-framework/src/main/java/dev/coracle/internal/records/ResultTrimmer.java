@@ -16,12 +16,12 @@ final class ResultTrimmer {
      */
     private static final int MAX_DEPTH = 4 * ValueWriter.MAX_DEPTH;
 
-    private final Shape written;
-    private final Shape known;
-    private final Map<String, ValueType> plainTypes = new HashMap<>();
+    private final CodecSchema written;
+    private final CodecSchema known;
+    private final Map<String, TypeEncoding> plainTypes = new HashMap<>();
     private int depth;
 
-    private ResultTrimmer(Shape written, Shape known) {
+    private ResultTrimmer(CodecSchema written, CodecSchema known) {
         this.written = written;
         this.known = known;
     }
@@ -30,18 +30,18 @@ final class ResultTrimmer {
      * Returns the bytes without the components that {@code known} lacks. The bytes are returned unchanged if either
      * schema has no records.
      */
-    static byte[] trim(byte[] bytes, Shape written, Shape known) {
+    static byte[] trim(byte[] bytes, CodecSchema written, CodecSchema known) {
         return written.codecs().isEmpty() || known.codecs().isEmpty()
                 ? bytes
                 : new ResultTrimmer(written, known)
                         .trim(bytes, written.codecs().get(0), known.codecs().get(0));
     }
 
-    private byte[] trim(byte[] bytes, Shape.Part from, Shape.@Nullable Part to) {
+    private byte[] trim(byte[] bytes, CodecSchema.Part from, CodecSchema.@Nullable Part to) {
         ValueReader in = new ValueReader(bytes);
         ValueWriter out = new ValueWriter();
         copy(from, to, in, out);
-        ValueTypes.require(in.atEnd(), "more bytes follow its end");
+        TypeEncodingResolver.require(in.atEnd(), "more bytes follow its end");
         return out.toByteArray();
     }
 
@@ -50,25 +50,25 @@ final class ResultTrimmer {
      *
      * @param to the reader's type for the value, or null if the reader does not know the value
      */
-    private void copy(Shape.Part from, Shape.@Nullable Part to, ValueReader in, ValueWriter out) {
-        ValueTypes.require(++depth <= MAX_DEPTH, "its values are nested too deeply");
-        Shape.Type type = written.types().get(from.type());
-        List<Shape.Part> parts = type.parts();
-        List<Shape.Part> knownParts =
+    private void copy(CodecSchema.Part from, CodecSchema.@Nullable Part to, ValueReader in, ValueWriter out) {
+        TypeEncodingResolver.require(++depth <= MAX_DEPTH, "its values are nested too deeply");
+        CodecSchema.Type type = written.types().get(from.type());
+        List<CodecSchema.Part> parts = type.parts();
+        List<CodecSchema.Part> knownParts =
                 to == null ? List.of() : known.types().get(to.type()).parts();
         switch (type.kind()) {
-            case Shape.NULLABLE -> {
+            case CodecSchema.NULLABLE -> {
                 if (!in.atEnd()) {
                     out.int8(in.int8());
                     copy(required(parts, 0), optional(knownParts, 0), in, out);
                 }
             }
-            case Shape.LIST -> {
+            case CodecSchema.LIST -> {
                 while (!in.atEnd()) {
                     out.bytes(trim(in.bytes(), required(parts, 0), optional(knownParts, 0)));
                 }
             }
-            case Shape.RECORD -> {
+            case CodecSchema.RECORD -> {
                 int size = in.size();
                 out.size(Math.min(size, knownParts.size()));
                 for (int i = 0; i < size; i++) {
@@ -79,7 +79,7 @@ final class ResultTrimmer {
                             i < knownParts.size() ? out : new ValueWriter());
                 }
             }
-            case Shape.SEALED -> {
+            case CodecSchema.SEALED -> {
                 if (copyPlain("String", in, out) instanceof String name) {
                     copy(
                             required(parts, indexOf(name, parts)),
@@ -88,7 +88,7 @@ final class ResultTrimmer {
                             out);
                 }
             }
-            case Shape.ENUM -> copyPlain("String", in, out);
+            case CodecSchema.ENUM -> copyPlain("String", in, out);
             case "array", "List", "Set", "Map", "Optional" -> {
                 int size = in.size();
                 out.size(size);
@@ -104,24 +104,25 @@ final class ResultTrimmer {
     }
 
     private @Nullable Object copyPlain(String kind, ValueReader in, ValueWriter out) {
-        ValueType type = plainTypes.computeIfAbsent(kind, JdkTypes::named);
+        TypeEncoding type = plainTypes.computeIfAbsent(kind, JdkTypeEncodings::named);
         Object value = type.read(in);
         type.write(value, out);
         return value;
     }
 
-    private static int indexOf(String name, List<Shape.Part> parts) {
-        return parts.stream().map(Shape.Part::name).toList().indexOf(name);
+    private static int indexOf(String name, List<CodecSchema.Part> parts) {
+        return parts.stream().map(CodecSchema.Part::name).toList().indexOf(name);
     }
 
-    private static Shape.@Nullable Part optional(List<Shape.Part> parts, int index) {
+    private static CodecSchema.@Nullable Part optional(List<CodecSchema.Part> parts, int index) {
         return index >= 0 && index < parts.size() ? parts.get(index) : null;
     }
 
-    private static Shape.Part required(List<Shape.Part> parts, int index) {
-        Shape.Part part = optional(parts, index);
+    private static CodecSchema.Part required(List<CodecSchema.Part> parts, int index) {
+        CodecSchema.Part part = optional(parts, index);
         if (part == null) {
-            throw new Results.UnknownComponentsException("the result is of a later version than the present leader's");
+            throw new LenientResultDecoder.UnknownComponentsException(
+                    "the result is of a later version than the present leader's");
         }
         return part;
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("NullAway") // The checker does not see that this codec's values may be null.
 public final class TypeCodec implements Codec.Shaped<@Nullable Object> {
-    private static final ValueType VOID = new ValueType.Sized<Object>(
+    private static final TypeEncoding VOID = new TypeEncoding.Sized<Object>(
             (out, value) -> {
                 throw new IllegalArgumentException("a Void must be null");
             },
@@ -18,13 +18,14 @@ public final class TypeCodec implements Codec.Shaped<@Nullable Object> {
                 throw new IllegalArgumentException("a Void must be null");
             });
 
-    final JavaType type;
-    private final ValueType values;
+    final ResolvedJavaType type;
+    private final TypeEncoding values;
 
     public TypeCodec(Type generic) {
-        type = JavaType.of(Object.class).resolve(generic);
-        ValueTypes.require(!type.raw().isPrimitive(), "type: " + type.name() + " must not be primitive; use its box");
-        values = generic.equals(Void.class) ? VOID : new ValueTypes().of(type, "type");
+        type = ResolvedJavaType.of(Object.class).resolve(generic);
+        TypeEncodingResolver.require(
+                !type.raw().isPrimitive(), "type: " + type.name() + " must not be primitive; use its box");
+        values = generic.equals(Void.class) ? VOID : new TypeEncodingResolver().of(type, "type");
     }
 
     @Override
@@ -41,17 +42,18 @@ public final class TypeCodec implements Codec.Shaped<@Nullable Object> {
 
     @Override
     public @Nullable Object decodeResult(byte[] bytes) {
-        return read(bytes, JavaType.isComposite(type.raw()));
+        return read(bytes, ResolvedJavaType.isComposite(type.raw()));
     }
 
     @Override
     public @Nullable Object decodeResult(byte[] bytes, byte[] writersShape) {
-        return decodeResult(ResultTrimmer.trim(bytes, Shape.decode(writersShape), Results.shapeOf(this)));
+        return decodeResult(
+                ResultTrimmer.trim(bytes, CodecSchema.decode(writersShape), LenientResultDecoder.shapeOf(this)));
     }
 
     @Override
     public byte[] shape() {
-        return Results.shapeOf(this).encode();
+        return LenientResultDecoder.shapeOf(this).encode();
     }
 
     private @Nullable Object read(byte[] bytes, boolean lenient) {
@@ -59,7 +61,7 @@ public final class TypeCodec implements Codec.Shaped<@Nullable Object> {
         in.mayIgnoreRest = lenient;
         try {
             Object value = values.read(in);
-            ValueTypes.require(in.atEnd(), "more bytes follow its end");
+            TypeEncodingResolver.require(in.atEnd(), "more bytes follow its end");
             return value;
         } catch (RuntimeException e) {
             throw new IllegalArgumentException(

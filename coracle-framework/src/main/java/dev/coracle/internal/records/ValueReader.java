@@ -111,7 +111,7 @@ public final class ValueReader {
     /** Reads a size and that many bytes. */
     public byte[] bytes() {
         int size = size();
-        ValueTypes.require(size >= 0, "null is not allowed");
+        TypeEncodingResolver.require(size >= 0, "null is not allowed");
         return raw(size);
     }
 

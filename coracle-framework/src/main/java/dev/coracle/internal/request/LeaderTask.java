@@ -3,7 +3,7 @@ package dev.coracle.internal.request;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.records.Shape;
+import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Reply;
@@ -70,7 +70,7 @@ public interface LeaderTask<T extends @Nullable Object> {
      * Performs the task, or fails it if this node is not the leader. Does not block, and completes {@code reply}
      * exactly once.
      */
-    void perform(TaskContext local, long deadlineNanos, Reply<T> reply);
+    void perform(LeaderTaskContext local, long deadlineNanos, Reply<T> reply);
 
     void writeResult(T result, ByteWriter out);
 
@@ -80,7 +80,7 @@ public interface LeaderTask<T extends @Nullable Object> {
      * Decodes an application result, using the schema of the codec that wrote the result if {@code written} is not
      * null.
      */
-    default T readResult(ByteReader in, @Nullable Shape written) throws MalformedException {
+    default T readResult(ByteReader in, @Nullable CodecSchema written) throws MalformedException {
         return readResult(in);
     }
 }

@@ -1,9 +1,9 @@
 package dev.coracle.internal.request;
 
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.local.NodeSlot;
-import dev.coracle.internal.rpc.Calls;
-import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import java.util.concurrent.CompletableFuture;
@@ -14,24 +14,24 @@ import org.jspecify.annotations.Nullable;
 /**
  * The route that a cluster member uses: a leader performs each task locally, and a follower forwards it to the leader.
  */
-public final class MemberRoute extends Route {
-    private final NodeSlot node;
-    private final Supplier<@Nullable TaskContext> context;
-    private final ForeignLeaders foreign;
+public final class MemberRoute extends LeaderRoute {
+    private final RaftNodeHolder node;
+    private final Supplier<@Nullable LeaderTaskContext> context;
+    private final ForeignLeaderForwarder foreign;
     private final RequestTimer timer;
-    private final Timing timing;
+    private final MemberTiming timing;
     private final Executor codecs;
     private final ResultDecoder results;
 
     public MemberRoute(
-            NodeSlot node,
-            Supplier<@Nullable TaskContext> context,
-            ForeignLeaders foreign,
+            RaftNodeHolder node,
+            Supplier<@Nullable LeaderTaskContext> context,
+            ForeignLeaderForwarder foreign,
             RequestTimer timer,
-            Timing timing,
+            MemberTiming timing,
             Executor codecs,
             ResultDecoder results) {
-        super(new ParkedAttempts());
+        super(new ParkedRequests());
         this.node = node;
         this.context = context;
         this.foreign = foreign;
@@ -72,8 +72,8 @@ public final class MemberRoute extends Route {
     }
 
     @Override
-    public <T extends @Nullable Object> void send(Attempt<T> attempt, long leftNanos) {
-        TaskContext local = context.get();
+    public <T extends @Nullable Object> void send(RetryingRequest<T> attempt, long leftNanos) {
+        LeaderTaskContext local = context.get();
         if (local == null) {
             attempt.failed(notRunning());
             return;
@@ -93,30 +93,33 @@ public final class MemberRoute extends Route {
      * Forwards a client's or joiner's request to the leader once, and returns the response in {@link TaskCodec}'s
      * format. Retries are left to the sender, which can switch to another member if this member is partitioned.
      */
-    public CompletableFuture<byte[]> relay(LeaderTask<?> task, TaskContext local, long leftNanos) {
+    public CompletableFuture<byte[]> relay(LeaderTask<?> task, LeaderTaskContext local, long leftNanos) {
         long leader = node.leader();
         String address = leader == RawNode.NONE ? null : local.contacts().addressOf(leader);
         if (address == null) {
             return CompletableFuture.completedFuture(TaskCodec.failure(
-                    new Failure(Failure.Kind.NO_LEADER, leader, Ids.nameOf(node.id()) + " knows no leader")));
+                    new Failure(Failure.Kind.NO_LEADER, leader, MemberIds.nameOf(node.id()) + " knows no leader")));
         }
-        return TaskCalls.send(local.caller(), 0, address, task, false, leftNanos)
-                .exceptionally(error -> TaskCodec.failure(Calls.leaderFailure(error, leader)));
+        return LeaderTaskSender.send(local.caller(), 0, address, task, false, leftNanos)
+                .exceptionally(error -> TaskCodec.failure(RpcCalls.leaderFailure(error, leader)));
     }
 
     private <T extends @Nullable Object> void forward(
-            Attempt<T> attempt, TaskContext local, long leader, long leftNanos) {
+            RetryingRequest<T> attempt, LeaderTaskContext local, long leader, long leftNanos) {
         String address = local.contacts().addressOf(leader);
         if (address == null) {
             attempt.failed(new Failure(
-                    Failure.Kind.NO_LEADER, leader, "the address of " + Ids.nameOf(leader) + " is not known yet"));
+                    Failure.Kind.NO_LEADER,
+                    leader,
+                    "the address of " + MemberIds.nameOf(leader) + " is not known yet"));
             return;
         }
         if (foreign.forward(attempt, leader, address)) {
             return;
         }
-        CompletableFuture<byte[]> sent = TaskCalls.send(local.caller(), 0, address, attempt.task(), false, leftNanos);
-        new RemoteReply(codecs) {
+        CompletableFuture<byte[]> sent =
+                LeaderTaskSender.send(local.caller(), 0, address, attempt.task(), false, leftNanos);
+        new RemoteResponseHandler(codecs) {
             @Override
             protected void onReply(byte[] reply) {
                 results.decode(attempt, reply, leader);
@@ -127,7 +130,7 @@ public final class MemberRoute extends Route {
                 if (foreign.recognize(error, address)) {
                     attempt.begin();
                 } else {
-                    attempt.failed(Calls.leaderFailure(error, leader));
+                    attempt.failed(RpcCalls.leaderFailure(error, leader));
                 }
             }
         }.expect(sent);

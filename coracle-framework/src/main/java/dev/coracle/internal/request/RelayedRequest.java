@@ -3,10 +3,10 @@ package dev.coracle.internal.request;
 import dev.coracle.Caller;
 import dev.coracle.StartException;
 import dev.coracle.World;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.internal.rpc.StaggeredCalls;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
@@ -52,7 +52,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
      * The failure to report at the deadline. An error response from a member takes precedence over a later call that
      * gets no response.
      */
-    private Failure lastFailure = Replies.failure(Failure.Kind.NO_LEADER, "no member was contacted");
+    private Failure lastFailure = ReplyCallbacks.failure(Failure.Kind.NO_LEADER, "no member was contacted");
 
     private boolean anyReplied;
 
@@ -97,7 +97,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
                             worker,
                             order,
                             StaggeredCalls.STEP_NANOS,
-                            address -> Calls.send(
+                            address -> RpcCalls.send(
                                             caller,
                                             0,
                                             address,
@@ -115,19 +115,19 @@ public final class RelayedRequest<T extends @Nullable Object> {
 
     private void send(String address) {
         long timeoutNanos = Math.max(1, timeoutNanos());
-        byte[] request = TaskCodec.request(task, true, Attempt.forwardedTimeout(timeoutNanos));
+        byte[] request = TaskCodec.request(task, true, RetryingRequest.forwardedTimeout(timeoutNanos));
         try {
             var unused = caller.call(address, task.kind().number(), request, Duration.ofNanos(timeoutNanos))
                     .whenComplete((reply, error) -> worker.execute(() -> onReply(reply, error, address)));
         } catch (IllegalArgumentException e) {
-            retry(Replies.refused(String.valueOf(e.getMessage())), address);
+            retry(ReplyCallbacks.refused(String.valueOf(e.getMessage())), address);
         }
     }
 
     private void onReply(byte @Nullable [] reply, @Nullable Throwable error, String address) {
         if (reply == null) {
             Throwable cause = error == null ? new IllegalStateException("no answer") : error;
-            Failure failure = Calls.failure(cause, RawNode.NONE);
+            Failure failure = RpcCalls.failure(cause, RawNode.NONE);
             retry(anyReplied && failure.certainty() != Failure.Certainty.NOT_DONE ? lastFailure : failure, address);
             return;
         }
@@ -140,7 +140,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
                 return;
             }
         } catch (MalformedException e) {
-            failure = Replies.failure(Failure.Kind.UNKNOWN, "the reply cannot be decoded: " + e.getMessage());
+            failure = ReplyCallbacks.failure(Failure.Kind.UNKNOWN, "the reply cannot be decoded: " + e.getMessage());
         }
         String text = address + ": " + failure.text();
         if (failure.certainty() == Failure.Certainty.NOT_DONE) {

@@ -2,14 +2,14 @@ package dev.coracle.internal.request;
 
 import dev.coracle.Member;
 import dev.coracle.RaftException;
-import dev.coracle.internal.future.Promise;
+import dev.coracle.internal.future.RequestPromise;
 import org.jspecify.annotations.Nullable;
 
 /** The member or client to which the application submits its requests. */
 public interface RequestOrigin {
-    Route route();
+    LeaderRoute route();
 
-    <T extends @Nullable Object> Promise<T> newPromise();
+    <T extends @Nullable Object> RequestPromise<T> newPromise();
 
     /**
      * Returns the leader to report in an exception, given the leader ID from the failure, or null if the leader is

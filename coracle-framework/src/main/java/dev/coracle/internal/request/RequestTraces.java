@@ -2,7 +2,7 @@ package dev.coracle.internal.request;
 
 import dev.coracle.Member;
 import dev.coracle.RequestObserver;
-import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.base.ClusterKinds;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
@@ -55,7 +55,7 @@ public record RequestTraces(@Nullable RequestObserver observer, String group) {
     @Nullable
     Started start(RequestObserver.Kind kind) {
         RequestObserver.Trace trace =
-                observer == null ? null : observer.onStart(kind, group.isEmpty() ? Kinds.APPLICATION : group);
+                observer == null ? null : observer.onStart(kind, group.isEmpty() ? ClusterKinds.APPLICATION : group);
         return trace == null ? null : new Started(trace, !group.isEmpty());
     }
 }

@@ -10,20 +10,20 @@ import dev.coracle.node.Failure;
 @FunctionalInterface
 public interface ResultDecoder {
     /** Decodes on the calling thread. Suitable only if that thread serves no other group. */
-    ResultDecoder AT_ONCE = Attempt::onReply;
+    ResultDecoder AT_ONCE = RetryingRequest::onReply;
 
-    void decode(Attempt<?> attempt, byte[] reply, long leader);
+    void decode(RetryingRequest<?> attempt, byte[] reply, long leader);
 
     /**
      * Returns a decoder that decodes results on a group's own queue, so that a blocking codec delays no other group.
      */
-    static ResultDecoder in(ApplicationQueue queue, Clock clock) {
+    static ResultDecoder in(CodecTaskQueue queue, Clock clock) {
         return (attempt, reply, leader) -> {
             if (!TaskCodec.isSuccess(reply)) {
                 attempt.onReply(reply, leader);
                 return;
             }
-            queue.add(new ApplicationQueue.Task() {
+            queue.add(new CodecTaskQueue.Task() {
                 @Override
                 public void run() {
                     if (isOverdue()) {
@@ -42,9 +42,7 @@ public interface ResultDecoder {
                 public void abandon() {
                     String text = "the codec did not decode the result in time";
                     attempt.giveUp(new Failure(
-                            Failure.Kind.TIMED_OUT,
-                            leader,
-                            isOverdue() ? text : text + ": " + ApplicationQueue.BLOCKED));
+                            Failure.Kind.TIMED_OUT, leader, isOverdue() ? text : text + ": " + CodecTaskQueue.BLOCKED));
                 }
             });
         };

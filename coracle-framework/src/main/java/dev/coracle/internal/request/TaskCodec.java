@@ -1,14 +1,14 @@
 package dev.coracle.internal.request;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.application.ApplicationCode;
-import dev.coracle.internal.base.MemberLog;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.records.Results;
-import dev.coracle.internal.records.Shape;
+import dev.coracle.internal.records.CodecSchema;
+import dev.coracle.internal.records.LenientResultDecoder;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import java.nio.ByteBuffer;
@@ -134,15 +134,15 @@ public final class TaskCodec {
     public static <T extends @Nullable Object> byte[] result(LeaderTask<T> task, T result, String group) {
         ByteWriter out = new ByteWriter().bool(true);
         try {
-            ApplicationCode.run(writer -> task.writeResult(result, writer), out);
-        } catch (ApplicationCode.FailedException e) {
+            ApplicationCodeGuard.run(writer -> task.writeResult(result, writer), out);
+        } catch (ApplicationCodeGuard.FailedException e) {
             if (result == null) {
                 return failure(NULL_RESULT, RawNode.NONE, "the request succeeded with a null result");
             }
-            e.log(new MemberLog(group).named("a request succeeded, but its result cannot be encoded"));
+            e.log(new MemberLogger(group).named("a request succeeded, but its result cannot be encoded"));
             // Do not report a query's outcome as unknown, because the caller would then retry it until the deadline.
             Failure.Kind kind = task.isReadOnly() ? Failure.Kind.RESULT_GONE : Failure.Kind.UNKNOWN;
-            return failure(Replies.failure(
+            return failure(ReplyCallbacks.failure(
                     kind, "the request succeeded, but its result cannot be encoded: " + e.getMessage()));
         }
         return out.toByteArray();
@@ -158,9 +158,9 @@ public final class TaskCodec {
 
     /** Reads a nullable result that was written by {@link #writeResult}. */
     @SuppressWarnings("NullAway") // The result is null only if the state machine returned null.
-    public static <R extends @Nullable Object> R readResult(ByteReader in, Codec<R> results, @Nullable Shape written)
-            throws MalformedException {
-        return in.bool("present") ? Results.decode(results, in.rest(), written) : null;
+    public static <R extends @Nullable Object> R readResult(
+            ByteReader in, Codec<R> results, @Nullable CodecSchema written) throws MalformedException {
+        return in.bool("present") ? LenientResultDecoder.decode(results, in.rest(), written) : null;
     }
 
     public static byte[] refusalByLog(Failure refusal) {
@@ -185,8 +185,8 @@ public final class TaskCodec {
     }
 
     @SuppressWarnings("NullAway") // The result is null on failure, or if the state machine returned null.
-    static <T extends @Nullable Object> Response<T> read(byte[] reply, LeaderTask<T> task, @Nullable Shape written)
-            throws MalformedException {
+    static <T extends @Nullable Object> Response<T> read(
+            byte[] reply, LeaderTask<T> task, @Nullable CodecSchema written) throws MalformedException {
         if (isNullResult(reply)) {
             return new Response<>(null, null, false);
         }

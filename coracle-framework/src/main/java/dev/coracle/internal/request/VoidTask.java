@@ -1,16 +1,16 @@
 package dev.coracle.internal.request;
 
-import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteWriter;
 
 /** A task without a result. */
-public interface VoidTask extends LeaderTask<Done> {
+public interface VoidTask extends LeaderTask<VoidResult> {
     @Override
-    default void writeResult(Done result, ByteWriter out) {}
+    default void writeResult(VoidResult result, ByteWriter out) {}
 
     @Override
-    default Done readResult(ByteReader in) {
-        return Done.DONE;
+    default VoidResult readResult(ByteReader in) {
+        return VoidResult.DONE;
     }
 }

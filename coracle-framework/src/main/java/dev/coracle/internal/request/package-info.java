@@ -1,6 +1,6 @@
 /**
  * The life cycle of a request to the leader: admission, deadlines, retries and completion. {@code LeaderTask} defines
- * an operation, {@code Attempt} retries it, and a {@code Route} delivers each try.
+ * an operation, {@code RetryingRequest} retries it, and a {@code LeaderRoute} delivers each try.
  *
  * <p>This package decides when to try again, whatever the operation is. Of the related packages, {@code rpc} makes a
  * single call without retries, {@code command} defines the application's commands and queries as tasks, {@code route}

@@ -1,6 +1,6 @@
 package dev.coracle.internal.route;
 
-import dev.coracle.internal.request.RemoteReply;
+import dev.coracle.internal.request.RemoteResponseHandler;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,7 +22,7 @@ final class PendingCalls<T extends PendingCalls.Call> {
     private static final int PAGE_SLOTS = 32;
 
     /** A call that stores its own page and slot, so that it can be removed in constant time. */
-    abstract static class Call extends RemoteReply {
+    abstract static class Call extends RemoteResponseHandler {
         // These fields are written before the call is stored in its slot. That volatile write publishes them.
         private @Nullable Page<?> page;
         private int slot;

@@ -1,10 +1,10 @@
 package dev.coracle.internal.route;
 
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.request.Attempt;
-import dev.coracle.internal.request.ParkedAttempts;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.ParkedRequests;
 import dev.coracle.internal.request.ResultDecoder;
-import dev.coracle.internal.request.Route;
+import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.Failure;
 import dev.coracle.node.transport.ByteBudget;
 import java.util.Collections;
@@ -13,10 +13,10 @@ import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A route that sends each try of a group's requests to the destination chosen by a {@link Locator}. The route owns no
+ * A route that sends each try of a group's requests to the destination chosen by a {@link LeaderLocator}. The route owns no
  * threads, timers or connections. Thread-safe.
  */
-public final class RemoteRoute extends Route {
+public final class RemoteRoute extends LeaderRoute {
     /**
      * One group's share of a client's limit on concurrent calls. The underlying budget counts bytes, so each call is
      * charged a fixed number of units.
@@ -26,27 +26,28 @@ public final class RemoteRoute extends Route {
         public static final Limit NONE = new Limit(ByteBudget.Share.UNLIMITED, "");
     }
 
-    final Sender sender;
+    final SenderContext sender;
     final ResultDecoder results;
     final Limit limit;
 
     /** For each query, the first member that received the query and failed without responding. */
-    final Map<Attempt<?>, Try.Suspect> lostAt = Collections.synchronizedMap(new WeakHashMap<>());
+    final Map<RetryingRequest<?>, InFlightCall.Suspect> lostAt = Collections.synchronizedMap(new WeakHashMap<>());
 
     /**
      * For each request with an unknown outcome, the ID of the cluster that may have applied it. Only that cluster can
      * deduplicate a retry.
      */
-    final Map<Attempt<?>, Long> unknownIn = Collections.synchronizedMap(new WeakHashMap<>());
+    final Map<RetryingRequest<?>, Long> unknownIn = Collections.synchronizedMap(new WeakHashMap<>());
 
-    private final Locator locator;
+    private final LeaderLocator locator;
 
     /**
      * Creates a route for one group.
      *
      * @param parked the requests that await a retry; the locator wakes them when it learns of a leader
      */
-    public RemoteRoute(Sender sender, Locator locator, ParkedAttempts parked, ResultDecoder results, Limit limit) {
+    public RemoteRoute(
+            SenderContext sender, LeaderLocator locator, ParkedRequests parked, ResultDecoder results, Limit limit) {
         super(parked);
         this.sender = sender;
         this.locator = locator;
@@ -85,9 +86,9 @@ public final class RemoteRoute extends Route {
     }
 
     @Override
-    public <T extends @Nullable Object> void send(Attempt<T> attempt, long leftNanos) {
+    public <T extends @Nullable Object> void send(RetryingRequest<T> attempt, long leftNanos) {
         long nowNanos = attempt.tryDeadlineNanos() - leftNanos;
-        Destination destination = locator.locate(attempt, nowNanos);
+        RequestDestination destination = locator.locate(attempt, nowNanos);
         if (destination == null) {
             return;
         }
@@ -95,12 +96,12 @@ public final class RemoteRoute extends Route {
         if (attempt.hasUnknownOutcome() && unknownIn.getOrDefault(attempt, clusterId) != clusterId) {
             // Do not retry in a different cluster. The caller sees an unknown outcome, because an earlier try may have
             // been applied.
-            attempt.failed(
-                    Replies.refused("the cluster that may have applied the request was replaced by a restored one"));
+            attempt.failed(ReplyCallbacks.refused(
+                    "the cluster that may have applied the request was replaced by a restored one"));
         } else if (limit.calls.tryTake(Limit.CALL_UNITS)) {
-            new Try(this, attempt, destination, nowNanos, leftNanos).send();
+            new InFlightCall(this, attempt, destination, nowNanos, leftNanos).send();
         } else {
-            attempt.failed(Replies.failure(
+            attempt.failed(ReplyCallbacks.failure(
                     Failure.Kind.OVERLOADED,
                     "group \"" + limit.group + "\": " + limit.calls.limit() / Limit.CALL_UNITS
                             + " requests are pending, which is its part of the client's"));

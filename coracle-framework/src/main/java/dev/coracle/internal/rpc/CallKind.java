@@ -2,9 +2,9 @@ package dev.coracle.internal.rpc;
 
 import java.util.Arrays;
 
-/** The types of RPC that a member serves. The numbers are part of the wire format. See also {@link Receiver}. */
+/** The types of RPC that a member serves. The numbers are part of the wire format. See also {@link ReceiverIdCheck}. */
 public enum CallKind {
-    /** Returns the receiver's {@link Identity}. */
+    /** Returns the receiver's {@link RemoteMemberIdentity}. */
     IDENTIFY(1, Role.MEMBER, Purpose.OPERATION),
 
     /**
@@ -158,7 +158,7 @@ public enum CallKind {
 
     /**
      * Waits like {@link #AWAIT_APPLIED}, and then returns the point from which the receiver's effects have matched
-     * those recorded in the log. See {@code ChangeCheck}.
+     * those recorded in the log. See {@code EffectMismatchPoller}.
      */
     AGREEMENT(86, Role.MEMBER, Purpose.OPERATION),
 
@@ -189,7 +189,7 @@ public enum CallKind {
     /** Plans or performs the recovery of a group, and returns a {@code GroupRecovery}. */
     RECOVER_GROUP(97, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Returns the {@code ReplicaFacts} of the receiver's replica of a group. */
+    /** Returns the {@code ReplicaRecoveryInfo} of the receiver's replica of a group. */
     REPLICA_FACTS(98, Role.MEMBER, Purpose.OPERATION),
 
     /** Performs one step of restoring a backup into a running cluster. See {@code RestoreStep}. */
@@ -198,7 +198,7 @@ public enum CallKind {
     /** Waits until a group's leader has confirmed its leadership. */
     AWAIT_LEADER(100, Role.MEMBER, Purpose.OPERATION),
 
-    /** Queries the state of a group's effects. See {@code InquiryTask}. */
+    /** Queries the state of a group's effects. See {@code EffectQueryTask}. */
     INQUIRE_EFFECTS(110, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Finds or accepts gaps in the message sequences between all groups, and returns a {@code GapReport}. */

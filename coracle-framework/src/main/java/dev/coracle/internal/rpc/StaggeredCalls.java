@@ -65,7 +65,7 @@ public final class StaggeredCalls<T> {
                                 result.complete(value);
                                 return;
                             }
-                            failure = Calls.moreTelling(failure, error);
+                            failure = RpcCalls.moreTelling(failure, error);
                             if (++failed == addresses.size()) {
                                 result.completeExceptionally(failure);
                             } else {

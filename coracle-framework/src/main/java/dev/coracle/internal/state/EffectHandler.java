@@ -3,14 +3,14 @@ package dev.coracle.internal.state;
 import dev.coracle.EntryInfo;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.Returned;
-import dev.coracle.internal.base.MemberLog;
+import dev.coracle.internal.base.MemberLogger;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The interface through which a {@link Replica} applies, snapshots and restores its replicated effects (events, timers
+ * The interface through which a {@link ReplicatedState} applies, snapshots and restores its replicated effects (events, timers
  * and messages). Methods are called on the applier thread unless stated otherwise.
  */
 public interface EffectHandler<C, R extends @Nullable Object> {
@@ -40,7 +40,7 @@ public interface EffectHandler<C, R extends @Nullable Object> {
     }
 
     /** Returns the group's logger. Thread-safe. */
-    MemberLog log();
+    MemberLogger log();
 
     /** Sets the term of the entry that is about to be applied. */
     void onEntry(long term);
@@ -57,7 +57,7 @@ public interface EffectHandler<C, R extends @Nullable Object> {
     /** Applies a command to the state machine, and records the command's effects if it returns normally. */
     R run(StateMachine<C, R> machine, C command, EntryInfo entry);
 
-    /** Applies the data of an {@link Envelope.OfEffects}, and returns the result for its proposer. */
+    /** Applies the data of an {@link EntryEnvelope.OfEffects}, and returns the result for its proposer. */
     @Nullable
     Object apply(EntryInfo entry, byte[] data, Commands<R> commands);
 
@@ -66,7 +66,7 @@ public interface EffectHandler<C, R extends @Nullable Object> {
 
     /**
      * Pins the effects for a snapshot, or returns null if the group has never used effects. The result writes in the
-     * format of {@link Pieces}, and need not be closed.
+     * format of {@link ChunkedSection}, and need not be closed.
      */
     StateMachine.@Nullable PinnedState pin();
 

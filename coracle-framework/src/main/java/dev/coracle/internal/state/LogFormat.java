@@ -36,7 +36,7 @@ public interface LogFormat {
     }
 
     /** Reads an entry's data. */
-    Envelope decode(byte[] data) throws MalformedException;
+    EntryEnvelope decode(byte[] data) throws MalformedException;
 
     /**
      * Returns the entry context for the next configuration change that this node proposes, or null if this format uses
@@ -67,7 +67,7 @@ public interface LogFormat {
     SortedMap<Long, MemberTable.Details> memberUpdates(ConfChangeV2 change) throws MalformedException;
 
     /** Writes the header that precedes the application's state in a snapshot. */
-    void writeHead(SnapshotHead head, OutputStream out) throws IOException;
+    void writeHead(SnapshotHeader head, OutputStream out) throws IOException;
 
     /**
      * Reads the header that precedes the application's state in a snapshot.
@@ -75,7 +75,7 @@ public interface LogFormat {
      * @param configuration the snapshot's configuration
      * @param previous the member table that the snapshot replaces
      */
-    SnapshotHead readHead(InputStream in, ConfState configuration, MemberTable previous) throws IOException;
+    SnapshotHeader readHead(InputStream in, ConfState configuration, MemberTable previous) throws IOException;
 
     /** Returns the configuration before the first entry, which is empty if the first entries define it. */
     ConfState initialConfiguration(List<Member> firstMembers);

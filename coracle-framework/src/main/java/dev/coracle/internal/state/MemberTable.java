@@ -1,10 +1,10 @@
 package dev.coracle.internal.state;
 
-import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.raft.ConfState;
 import java.util.Collections;
 import java.util.SortedMap;
@@ -24,9 +24,10 @@ import org.jspecify.annotations.Nullable;
  * @param nextId the next free ID, which is higher than every ID that was ever used or reserved
  * @param required the minimum version that every member has, and that joining nodes must have
  */
-public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> removed, long nextId, Version required) {
+public record MemberTable(
+        SortedMap<Long, Details> members, SortedSet<Long> removed, long nextId, CompatibilityVersion required) {
     /** The table before the first entry. */
-    public static final MemberTable EMPTY = new MemberTable(Ids.byId(), ids(), 1, Version.NONE);
+    public static final MemberTable EMPTY = new MemberTable(MemberIds.byId(), ids(), 1, CompatibilityVersion.NONE);
 
     /**
      * The latest encoding version. Version 2 adds the required version, and version 3 adds its disk flag. The lowest
@@ -69,7 +70,7 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
         return new MemberTable(members, removed, nextId + 1, required);
     }
 
-    MemberTable withRequired(Version version) {
+    MemberTable withRequired(CompatibilityVersion version) {
         return new MemberTable(members, removed, nextId, required.max(version));
     }
 
@@ -79,7 +80,7 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
         if (known == null) {
             return this;
         }
-        SortedMap<Long, Details> changed = Ids.byId();
+        SortedMap<Long, Details> changed = MemberIds.byId();
         changed.putAll(members);
         changed.put(id, known.updated(address, incarnation));
         return new MemberTable(changed, removed, nextId, required);
@@ -91,12 +92,12 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
      * @param updates the member details carried by the change, by member ID
      */
     public MemberTable withConfiguration(ConfState configuration, SortedMap<Long, Details> updates) {
-        SortedMap<Long, Details> current = Ids.byId();
+        SortedMap<Long, Details> current = MemberIds.byId();
         SortedSet<Long> gone = ids();
         gone.addAll(removed);
         gone.addAll(members.keySet());
         long next = nextId;
-        for (long id : Ids.allOf(configuration)) {
+        for (long id : MemberIds.allOf(configuration)) {
             Details known = members.getOrDefault(id, Details.NOTHING);
             Details update = updates.getOrDefault(id, Details.NOTHING);
             current.put(id, known.updated(update.address(), update.incarnation()));
@@ -108,7 +109,10 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
 
     /** Returns whether the table has exactly the configuration's members. */
     boolean matches(ConfState configuration) {
-        return withConfiguration(configuration, Ids.byId()).members.keySet().equals(members.keySet());
+        return withConfiguration(configuration, MemberIds.byId())
+                .members
+                .keySet()
+                .equals(members.keySet());
     }
 
     byte[] encode() {
@@ -127,12 +131,12 @@ public record MemberTable(SortedMap<Long, Details> members, SortedSet<Long> remo
         ByteReader.require(
                 version >= 1 && version <= VERSION, "version", version + " is not known here, update this node");
         long nextId = in.int64("nextId");
-        SortedMap<Long, Details> members = Ids.byId();
+        SortedMap<Long, Details> members = MemberIds.byId();
         for (int i = in.count("members", 20); i > 0; i--) {
             members.put(in.int64("id"), new Details(in.text("address"), in.int64("incarnation")));
         }
-        SortedSet<Long> removed = Ids.sorted(in.ids("removed"));
-        Version required = version == 1 ? Version.NONE : Version.read(in);
+        SortedSet<Long> removed = MemberIds.sorted(in.ids("removed"));
+        CompatibilityVersion required = version == 1 ? CompatibilityVersion.NONE : CompatibilityVersion.read(in);
         in.end("table");
         return new MemberTable(members, removed, nextId, required);
     }

@@ -1,7 +1,7 @@
 package dev.coracle.internal.state;
 
 import dev.coracle.Member;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.raft.ConfState;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +18,7 @@ public record Membership(long index, MemberTable table, ConfState configuration)
     public static final Membership NONE = new Membership(0, MemberTable.EMPTY, ConfState.EMPTY);
 
     /** Returns the membership before the first entry of a group that requires a minimum version from its creation. */
-    public static Membership requiring(Version version) {
+    public static Membership requiring(CompatibilityVersion version) {
         return new Membership(0, MemberTable.EMPTY.withRequired(version), ConfState.EMPTY);
     }
 

@@ -22,7 +22,7 @@ final class SectionReader {
         this.section = section;
         this.in = in;
         length = new DataInputStream(in).readInt();
-        SnapshotHead.requireSectionSize(section, length);
+        SnapshotHeader.requireSectionSize(section, length);
         remaining = length;
     }
 

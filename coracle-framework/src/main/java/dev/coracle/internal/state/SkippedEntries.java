@@ -1,8 +1,8 @@
 package dev.coracle.internal.state;
 
 import dev.coracle.StartException;
-import dev.coracle.internal.base.MemberLog;
-import dev.coracle.internal.settings.EntryName;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.settings.ClusterEntryId;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
 import java.util.List;
@@ -23,9 +23,9 @@ public final class SkippedEntries {
     /** The cluster ID from the setting, which distinguishes a host's groups in log messages. */
     private volatile long cluster;
 
-    private final MemberLog log;
+    private final MemberLogger log;
 
-    SkippedEntries(MemberLog log) {
+    SkippedEntries(MemberLogger log) {
         this.log = log;
     }
 
@@ -36,14 +36,14 @@ public final class SkippedEntries {
      * @throws StartException if the entry names a different cluster. A recovered cluster has a new ID but the old log,
      *     so ignoring the setting could apply a command that was reported as refused
      */
-    public void add(String setting, EntryName entry, long clusterId) throws StartException {
+    public void add(String setting, ClusterEntryId entry, long clusterId) throws StartException {
         if (entry.clusterId() != clusterId) {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
                     setting + ": \"" + entry + "\" must name this member's cluster, " + Long.toHexString(clusterId)
                             + ". Remove it; or, if this cluster was restored or recovered from data of that one"
                             + " that includes the entry, change it to \""
-                            + new EntryName(clusterId, entry.index()) + "\"");
+                            + new ClusterEntryId(clusterId, entry.index()) + "\"");
         }
         cluster = clusterId;
         pending.add(entry.index());
@@ -63,12 +63,12 @@ public final class SkippedEntries {
         log.warn(
                 "the command of entry {} is skipped, as configured ({})",
                 index,
-                cluster == 0 ? "on the member that this log comes from" : new EntryName(cluster, index));
+                cluster == 0 ? "on the member that this log comes from" : new ClusterEntryId(cluster, index));
         return true;
     }
 
     /**
-     * Returns the entries to send to a member, with the {@link SkipFlag} added to those that were skipped before the
+     * Returns the entries to send to a member, with the {@link SkippedEntryFlag} added to those that were skipped before the
      * member joined. Members that were already present follow their own settings, so that a wrong setting on one member
      * does not spread.
      *
@@ -81,7 +81,7 @@ public final class SkippedEntries {
         return entries.stream()
                 .map(entry -> {
                     ConfState members = skipped.get(entry.index());
-                    return members == null || members.contains(member) ? entry : SkipFlag.addTo(entry);
+                    return members == null || members.contains(member) ? entry : SkippedEntryFlag.addTo(entry);
                 })
                 .toList();
     }

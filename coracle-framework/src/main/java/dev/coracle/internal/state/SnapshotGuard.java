@@ -1,8 +1,8 @@
 package dev.coracle.internal.state;
 
 import dev.coracle.StateMachine.PinnedState;
-import dev.coracle.internal.application.ApplicationCode;
-import dev.coracle.internal.base.MemberLog;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.MemberLogger;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
@@ -29,8 +29,9 @@ public final class SnapshotGuard {
      */
     PinnedState pin(Supplier<PinnedState> pin) {
         try {
-            return ApplicationCode.call(code -> Objects.requireNonNull(code.get(), "snapshot() returned null"), pin);
-        } catch (ApplicationCode.FailedException e) {
+            return ApplicationCodeGuard.call(
+                    code -> Objects.requireNonNull(code.get(), "snapshot() returned null"), pin);
+        } catch (ApplicationCodeGuard.FailedException e) {
             IOException failure = failed(e.thrown());
             return out -> {
                 throw failure;
@@ -44,7 +45,7 @@ public final class SnapshotGuard {
         } catch (IOException e) {
             throw e;
         } catch (Throwable thrown) {
-            if (state instanceof MachineSnapshots.PinnedFiles) {
+            if (state instanceof StateMachineSnapshotter.PinnedFiles) {
                 // Rethrow: writing a checkpoint runs no application code, so this is an internal error.
                 throw thrown;
             }
@@ -53,16 +54,16 @@ public final class SnapshotGuard {
         warning = null;
     }
 
-    void close(PinnedState state, MemberLog log) {
+    void close(PinnedState state, MemberLogger log) {
         try {
-            ApplicationCode.run(PinnedState::close, state);
-        } catch (ApplicationCode.FailedException e) {
+            ApplicationCodeGuard.run(PinnedState::close, state);
+        } catch (ApplicationCodeGuard.FailedException e) {
             e.log(log.named("closing a pinned state failed"));
         }
     }
 
     private IOException failed(Throwable thrown) {
-        String text = "the state machine's snapshot code threw " + ApplicationCode.describe(thrown)
+        String text = "the state machine's snapshot code threw " + ApplicationCodeGuard.describe(thrown)
                 + ". The log keeps all commands, and grows, until a later snapshot succeeds";
         warning = text;
         return new IOException(text, thrown);

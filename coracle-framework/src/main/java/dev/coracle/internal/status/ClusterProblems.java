@@ -3,7 +3,7 @@ package dev.coracle.internal.status;
 import dev.coracle.GroupCounts;
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
-import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.node.Vitals;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -84,7 +84,8 @@ public final class ClusterProblems {
                 .filter(report -> report.leader() != 0)
                 .collect(Collectors.groupingBy(
                         MemberReport::leader,
-                        Collectors.mapping(report -> Ids.nameOf(report.member().id()), Collectors.joining(", ")))));
+                        Collectors.mapping(
+                                report -> MemberIds.nameOf(report.member().id()), Collectors.joining(", ")))));
         if (reports.stream().noneMatch(MemberReport::isAnswered)) {
             found.add("no member has told its status, so it is unknown whether the cluster works");
         } else if (followers.isEmpty()) {
@@ -93,7 +94,7 @@ public final class ClusterProblems {
                             + " each other");
         } else if (followers.size() > 1) {
             followers.forEach(
-                    (leader, names) -> found.add(Ids.nameOf(leader) + " is the leader according to " + names));
+                    (leader, names) -> found.add(MemberIds.nameOf(leader) + " is the leader according to " + names));
         }
     }
 
@@ -109,15 +110,15 @@ public final class ClusterProblems {
         long unreachable = 0;
         for (MemberReport report : reports) {
             if (report.isOld()) {
-                found.add(
-                        Ids.nameOf(report.member().id()) + " runs an old version, which reports no status: upgrade it");
+                found.add(MemberIds.nameOf(report.member().id())
+                        + " runs an old version, which reports no status: upgrade it");
             } else if (!report.isAnswered()) {
-                found.add(Ids.nameOf(report.member().id()) + " does not answer: " + report.silence());
+                found.add(MemberIds.nameOf(report.member().id()) + " does not answer: " + report.silence());
                 unreachable += isVoter(report) && !report.isRunning() ? 1 : 0;
             } else if (leaderVitals(reports)
                     .silentPeers()
                     .contains(report.member().id())) {
-                found.add(Ids.nameOf(report.member().id())
+                found.add(MemberIds.nameOf(report.member().id())
                         + " runs, but its replies do not reach the leader: check the network between them");
                 unreachable += isVoter(report) ? 1 : 0;
             }
@@ -137,7 +138,7 @@ public final class ClusterProblems {
             if (!report.isAnswered()) {
                 continue;
             }
-            String name = Ids.nameOf(report.member().id());
+            String name = MemberIds.nameOf(report.member().id());
             if (commit - report.applied() > MAX_HEALTHY_LAG) {
                 found.add(name + " is " + (commit - report.applied()) + " entries behind");
             }

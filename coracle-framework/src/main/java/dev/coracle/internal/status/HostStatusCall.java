@@ -7,14 +7,14 @@ import dev.coracle.Member;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.Assignment;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.MemberList;
-import dev.coracle.internal.rpc.Receiver;
+import dev.coracle.internal.rpc.ReceiverIdCheck;
+import dev.coracle.internal.rpc.RpcCalls;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ public final class HostStatusCall {
         public static Content of(long id, List<Member> hosts, List<ReplicaReport> replicas, CatalogueState catalogue) {
             List<Assigned> assigned = new ArrayList<>();
             for (GroupRow row : catalogue.groups().values()) {
-                Assignment assignment = row.assignment();
+                ReplicaAssignment assignment = row.assignment();
                 if (assignment != null) {
                     assigned.add(new Assigned(
                             row.name(),
@@ -67,15 +67,15 @@ public final class HostStatusCall {
         }
     }
 
-    /** Requests a host's status. See {@link Calls#send} for the meaning of the cluster ID. */
+    /** Requests a host's status. See {@link RpcCalls#send} for the meaning of the cluster ID. */
     public static CompletableFuture<Content> ask(
             Caller caller, long clusterId, long host, String address, Duration timeout) {
-        return Calls.send(caller, clusterId, address, CallKind.HOST_STATUS, new byte[0], timeout)
-                .thenApply(Calls.decoding(address, HostStatusCall::decode))
+        return RpcCalls.send(caller, clusterId, address, CallKind.HOST_STATUS, new byte[0], timeout)
+                .thenApply(RpcCalls.decoding(address, HostStatusCall::decode))
                 .thenCompose(reply -> reply.id == host
                         ? CompletableFuture.completedFuture(reply)
                         : CompletableFuture.failedFuture(
-                                new IOException(address + ": " + Receiver.mistaken(reply.id))));
+                                new IOException(address + ": " + ReceiverIdCheck.mistaken(reply.id))));
     }
 
     public static byte[] encode(Content content) {

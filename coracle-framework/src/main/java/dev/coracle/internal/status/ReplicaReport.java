@@ -40,7 +40,7 @@ public record ReplicaReport(
                 Optional.empty(),
                 member.warnings(),
                 // Ignore unreadiness that is due to a host's groups. Those are judged individually, and may be exempt.
-                Symptoms.waitsForReplica(member.unreadyReason()) ? "" : member.unreadyReason());
+                WarningClassifier.waitsForReplica(member.unreadyReason()) ? "" : member.unreadyReason());
         return new ReplicaReport(status, voters, member.vitals().silentPeers(), member.commit(), member.lastIndex());
     }
 }

@@ -12,9 +12,9 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
-import dev.coracle.internal.rpc.Receiver;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.rpc.ReceiverIdCheck;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.Vitals;
 import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;
@@ -39,15 +39,15 @@ public final class StatusCall {
 
     /** Requests a member's report with an explicit cluster ID, for clients, whose {@link Caller} does not add one. */
     public static CompletableFuture<MemberReport> ask(Caller caller, long clusterId, Member member, Duration timeout) {
-        byte[] request = Receiver.append(new ByteWriter(), member.id());
+        byte[] request = ReceiverIdCheck.append(new ByteWriter(), member.id());
         CompletableFuture<byte[]> reply =
-                Calls.send(caller, clusterId, member.address(), CallKind.STATUS, request, timeout);
+                RpcCalls.send(caller, clusterId, member.address(), CallKind.STATUS, request, timeout);
         return reply.handle((bytes, error) -> {
-            if (Calls.is(CallException.Kind.UNKNOWN_METHOD, error)) {
+            if (RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, error)) {
                 return silent(member, UNSUPPORTED);
             }
             try {
-                return error == null ? decode(member, bytes) : silent(member, Calls.text(error));
+                return error == null ? decode(member, bytes) : silent(member, RpcCalls.text(error));
             } catch (MalformedException e) {
                 return silent(member, "the reply cannot be decoded: " + e.getMessage());
             }
@@ -56,7 +56,7 @@ public final class StatusCall {
 
     /** Returns the report for a member that did not respond, or does not support the call. */
     static MemberReport silent(Member member, String reason) {
-        boolean old = Calls.isUnknownKind(CallKind.STATUS, reason);
+        boolean old = RpcCalls.isUnknownKind(CallKind.STATUS, reason);
         return new MemberReport(
                 member,
                 old ? UNSUPPORTED : reason,
@@ -72,7 +72,7 @@ public final class StatusCall {
                 List.of(),
                 "",
                 Vitals.UNKNOWN,
-                old ? Version.FIRST_LEVEL : 0,
+                old ? CompatibilityVersion.FIRST_LEVEL : 0,
                 0);
     }
 
@@ -80,7 +80,7 @@ public final class StatusCall {
             Member member,
             RaftStatus status,
             String version,
-            Version stated,
+            CompatibilityVersion stated,
             Duration leaderFor,
             long usableBytes,
             List<SnapshotTransfer> transfers,
@@ -133,7 +133,8 @@ public final class StatusCall {
                 .int32(vitals.toleratedFailures())
                 .int64(vitals.unappliedAge().toMillis())
                 .int64(vitals.usableBytes());
-        Version stated = new Version(report.formatLevel(), report.onDisk(), report.applicationVersion());
+        CompatibilityVersion stated =
+                new CompatibilityVersion(report.formatLevel(), report.onDisk(), report.applicationVersion());
         stated.writeStated(out).int32(report.transfers().size());
         for (SnapshotTransfer transfer : report.transfers()) {
             out.int64(transfer.receiver())
@@ -188,7 +189,9 @@ public final class StatusCall {
                     Duration.ofMillis(in.int64("unappliedAge")),
                     in.int64("usableBytes"));
         }
-        Version stated = in.hasMore() ? Version.read(in) : new Version(Version.SECOND_LEVEL, 0);
+        CompatibilityVersion stated = in.hasMore()
+                ? CompatibilityVersion.read(in)
+                : new CompatibilityVersion(CompatibilityVersion.SECOND_LEVEL, 0);
         List<SnapshotTransfer> transfers = new ArrayList<>();
         for (int i = in.hasMore() ? in.count("transfers", 4 * Long.BYTES) : 0; i > 0; i--) {
             transfers.add(new SnapshotTransfer(

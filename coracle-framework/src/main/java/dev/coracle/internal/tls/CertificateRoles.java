@@ -1,7 +1,7 @@
 package dev.coracle.internal.tls;
 
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Refusal;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.transport.grpc.Connection;
@@ -72,7 +72,7 @@ public record CertificateRoles(List<String> names, String objection) {
      * client. Credentials that the application has built itself are returned unchanged.
      */
     public static ChannelCredentials checkingSigners(ChannelCredentials credentials) {
-        Credentials source = CredentialsView.of(credentials).reloadable();
+        ReloadableCredentials source = CredentialsView.of(credentials).reloadable();
         return source == null ? credentials : source.channel(true);
     }
 
@@ -88,7 +88,8 @@ public record CertificateRoles(List<String> names, String objection) {
             Collection<List<?>> alternatives = certificate.getSubjectAlternativeNames();
             for (List<?> alternative : alternatives == null ? List.<List<?>>of() : alternatives) {
                 int type = (Integer) alternative.get(0);
-                String name = Chains.printable(alternative.get(1).toString()).toLowerCase(Locale.ROOT);
+                String name = CertificateChains.printable(alternative.get(1).toString())
+                        .toLowerCase(Locale.ROOT);
                 if (type == IP_NAME
                         || (type == URI_NAME && name.startsWith(SCHEME))
                         || (type == DNS_NAME && !name.startsWith(SCHEME))) {
@@ -113,11 +114,12 @@ public record CertificateRoles(List<String> names, String objection) {
                 .skip(1)
                 .filter(signer -> !of(signer).names.isEmpty() && untrusted.test(signer))
                 .filter(signer -> chain.stream()
-                        .anyMatch(link -> Chains.isIssuer(signer, link)
+                        .anyMatch(link -> CertificateChains.isIssuer(signer, link)
                                 && !authorities.get().contains(link)))
                 .findFirst()
-                .map(signer -> Chains.describe(signer) + " has the names " + of(signer).names
-                        + " and must not sign others: have an authority sign " + Chains.describe(chain.get(0)));
+                .map(signer -> CertificateChains.describe(signer) + " has the names " + of(signer).names
+                        + " and must not sign others: have an authority sign "
+                        + CertificateChains.describe(chain.get(0)));
     }
 
     List<String> hosts() {
@@ -160,12 +162,12 @@ public record CertificateRoles(List<String> names, String objection) {
                 || address == null
                 || address.isEmpty()
                 || hosts().stream()
-                        .anyMatch(name -> HostNames.matches(
+                        .anyMatch(name -> HostNameMatcher.matches(
                                 name, HostPort.parse(address, "address").host()));
         return matches
                 ? Verdict.ACCEPTED
                 : refused(
-                        "the certificate is not that of " + Ids.nameOf(id) + " at " + address,
+                        "the certificate is not that of " + MemberIds.nameOf(id) + " at " + address,
                         "that host or the URI " + MEMBER + '/' + Long.toUnsignedString(id));
     }
 
@@ -175,7 +177,7 @@ public record CertificateRoles(List<String> names, String objection) {
 
     private Verdict notAMember() {
         return refused(
-                Refusal.NOT_A_MEMBERS_CERTIFICATE.words(),
+                RefusalPhrase.NOT_A_MEMBERS_CERTIFICATE.words(),
                 "the URI " + MEMBER + " and the member's host, or the URI " + MEMBER + "/ID");
     }
 

@@ -22,7 +22,7 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Loads {@link Credentials} from files, and reloads them when the files change. */
+/** Loads {@link ReloadableCredentials} from files, and reloads them when the files change. */
 public final class CredentialFiles {
 
     private static final int MAX_FILE_BYTES = 16 << 20;
@@ -66,12 +66,12 @@ public final class CredentialFiles {
         this.password = password;
     }
 
-    public synchronized Credentials load(Clock clock) throws IOException {
+    public synchronized ReloadableCredentials load(Clock clock) throws IOException {
         stamps = stamps();
         polled = stamps;
         // Read the password only once, because its file may be a pipe.
         String secret = password();
-        return new Credentials(keys(secret, false), trust(secret, false), clock);
+        return new ReloadableCredentials(keys(secret, false), trust(secret, false), clock);
     }
 
     /**
@@ -79,7 +79,7 @@ public final class CredentialFiles {
      * avoids reading a partly written file that lacks an authority, which would close the connections that rely on that
      * authority.
      */
-    public synchronized void poll(Credentials credentials) {
+    public synchronized void poll(ReloadableCredentials credentials) {
         List<String> before = polled;
         polled = stamps();
         if (polled.equals(before) || ++postponed > MAX_POSTPONED_POLLS) {
@@ -92,7 +92,7 @@ public final class CredentialFiles {
      * Updates the credentials if a file has changed. Authorities and keys are loaded independently, so an invalid key
      * does not delay the removal of an authority.
      */
-    public synchronized void reload(Credentials credentials) {
+    public synchronized void reload(ReloadableCredentials credentials) {
         List<String> current = stamps();
         if (current.equals(stamps)) {
             return;
@@ -138,10 +138,10 @@ public final class CredentialFiles {
 
     private X509ExtendedKeyManager keys(String secret, boolean reloading) throws IOException {
         if (certificate == null) {
-            return KeyPairs.none();
+            return KeyManagerBuilder.none();
         }
         KeyFile file = parse(certificate, secret, reloading);
-        return KeyPairs.manager(key == null ? file : parse(key, secret, reloading), file.certificates());
+        return KeyManagerBuilder.manager(key == null ? file : parse(key, secret, reloading), file.certificates());
     }
 
     private X509ExtendedTrustManager trust(String secret, boolean reloading) throws IOException {

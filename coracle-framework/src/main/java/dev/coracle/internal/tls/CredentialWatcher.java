@@ -12,7 +12,7 @@ public final class CredentialWatcher {
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final CredentialFiles files;
-    private final Credentials credentials;
+    private final ReloadableCredentials credentials;
     private final World.Worker worker;
 
     /** Whether the credentials were used since the last poll. */
@@ -21,13 +21,13 @@ public final class CredentialWatcher {
     /** Whether a poll is scheduled. */
     private volatile boolean polling = true;
 
-    private CredentialWatcher(CredentialFiles files, Credentials credentials, World.Worker worker) {
+    private CredentialWatcher(CredentialFiles files, ReloadableCredentials credentials, World.Worker worker) {
         this.files = files;
         this.credentials = credentials;
         this.worker = worker;
     }
 
-    public static void watch(CredentialFiles files, Credentials credentials, World.Worker worker) {
+    public static void watch(CredentialFiles files, ReloadableCredentials credentials, World.Worker worker) {
         CredentialWatcher watcher = new CredentialWatcher(files, credentials, worker);
         credentials.beforeUse(watcher::beforeUse);
         worker.schedule(watcher::poll, PERIOD_NANOS);

@@ -23,7 +23,7 @@ final class CredentialsView {
 
     private final Supplier<List<X509Certificate>> chain;
     private final Supplier<List<X509Certificate>> authorities;
-    private final @Nullable Credentials reloadable;
+    private final @Nullable ReloadableCredentials reloadable;
 
     private CredentialsView(
             boolean server,
@@ -32,11 +32,11 @@ final class CredentialsView {
             @Nullable List<TrustManager> trust,
             byte @Nullable [] authoritiesPem) {
         chain = first(keys) instanceof X509ExtendedKeyManager manager
-                ? () -> Chains.presentedBy(manager, server)
+                ? () -> CertificateChains.presentedBy(manager, server)
                 : fixed(chainPem);
         authorities =
                 first(trust) instanceof X509TrustManager manager ? () -> acceptedBy(manager) : fixed(authoritiesPem);
-        reloadable = first(trust) instanceof CurrentTrustManager manager ? manager.credentials : null;
+        reloadable = first(trust) instanceof ReloadingTrustManager manager ? manager.credentials : null;
     }
 
     static CredentialsView of(@Nullable ServerCredentials credentials) {
@@ -98,7 +98,7 @@ final class CredentialsView {
      * has built.
      */
     @Nullable
-    Credentials reloadable() {
+    ReloadableCredentials reloadable() {
         return reloadable;
     }
 }

@@ -58,10 +58,10 @@ final class KeyDecryption {
 
     /** Decrypts an EncryptedPrivateKeyInfo (RFC 5958 §3). */
     static byte[] pkcs8(byte[] encoded, String password) throws IOException, GeneralSecurityException {
-        List<byte[]> fields = Der.fields(encoded, 2);
-        List<byte[]> algorithm = Der.split(fields.get(0), 2);
+        List<byte[]> fields = DerCodec.fields(encoded, 2);
+        List<byte[]> algorithm = DerCodec.split(fields.get(0), 2);
         if (oid(algorithm).equals(PBES2)) {
-            return pbes2(Der.split(algorithm.get(1), 2), fields.get(1), password);
+            return pbes2(DerCodec.split(algorithm.get(1), 2), fields.get(1), password);
         }
         EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(encoded);
         SecretKey secret =
@@ -75,16 +75,16 @@ final class KeyDecryption {
      */
     private static byte[] pbes2(List<byte[]> parameters, byte[] data, String password)
             throws IOException, GeneralSecurityException {
-        List<byte[]> derivation = Der.split(parameters.get(0), 2);
+        List<byte[]> derivation = DerCodec.split(parameters.get(0), 2);
         if (!oid(derivation).equals(PBKDF2)) {
             throw new NoSuchAlgorithmException("the key derivation must be PBKDF2");
         }
-        List<byte[]> encryption = Der.split(parameters.get(1), 2);
+        List<byte[]> encryption = DerCodec.split(parameters.get(1), 2);
         Scheme scheme = Scheme.of(oid(encryption));
         // The inputs are the salt and the iteration count, optionally followed by a one-byte key length and the digest.
-        List<byte[]> inputs = Der.split(derivation.get(1), 2);
+        List<byte[]> inputs = DerCodec.split(derivation.get(1), 2);
         byte[] last = inputs.get(inputs.size() - 1);
-        String digest = inputs.size() > 2 && last.length > 1 ? DIGESTS.get(oid(Der.split(last, 1))) : "SHA1";
+        String digest = inputs.size() > 2 && last.length > 1 ? DIGESTS.get(oid(DerCodec.split(last, 1))) : "SHA1";
         if (digest == null) {
             throw new NoSuchAlgorithmException("the digest must be SHA-1 or one of SHA-2");
         }

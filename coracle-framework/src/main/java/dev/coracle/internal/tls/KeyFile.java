@@ -120,11 +120,11 @@ final class KeyFile {
         int magic = ByteBuffer.wrap(bytes).getInt();
         if (magic == JKS_MAGIC || magic == JCEKS_MAGIC) {
             addStore(magic == JKS_MAGIC ? "JKS" : "JCEKS", bytes);
-        } else if (bytes[0] == Der.SEQUENCE) {
+        } else if (bytes[0] == DerCodec.SEQUENCE) {
             try {
                 addCertificates(bytes);
             } catch (CertificateException | RuntimeException none) {
-                addSequence(Der.first(bytes));
+                addSequence(DerCodec.first(bytes));
             }
         }
     }
@@ -134,7 +134,7 @@ final class KeyFile {
      * version 0 or 1. Encrypted keys and certificates do not start with a version.
      */
     private void addSequence(byte[] bytes) throws IOException, GeneralSecurityException {
-        List<byte[]> fields = Der.fields(bytes, 2);
+        List<byte[]> fields = DerCodec.fields(bytes, 2);
         if (fields.get(0).length != 1) {
             add(fields.size() == 2 ? ENCRYPTED_KEY : CERTIFICATE, bytes);
         } else if (fields.get(0)[0] == 3) {
@@ -288,10 +288,10 @@ final class KeyFile {
             } else if (encrypted) {
                 bytes = KeyDecryption.pkcs8(bytes, password);
             } else {
-                bytes = Der.first(bytes);
+                bytes = DerCodec.first(bytes);
             }
             // A wrong password yields valid padding once in 256 times, so check the structure too.
-            Der.fields(bytes, 2);
+            DerCodec.fields(bytes, 2);
             return bytes;
         } catch (NoSuchAlgorithmException e) {
             throw invalid("holds a key whose encryption is not supported: " + e.getMessage()

@@ -1,6 +1,6 @@
 package dev.coracle.internal.version;
 
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.Reply;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -11,9 +11,9 @@ import java.util.function.Consumer;
  * are thread-safe.
  */
 public interface GroupVersions {
-    Version own();
+    CompatibilityVersion own();
 
-    Version required();
+    CompatibilityVersion required();
 
     /**
      * Returns the lowest application version of any member. A member that has not reported its version yet is assumed
@@ -32,12 +32,12 @@ public interface GroupVersions {
      * This check is for format levels that are too low to be required through the log. Such commands worked before
      * members reported their versions, even with a member down, so an unknown version does not block them.
      */
-    void unlessAnyIsOlder(Version needed, long deadlineNanos, Reply<?> reply, Runnable send);
+    void unlessAnyIsOlder(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable send);
 
     /**
      * Finds the version that the cluster may require without an operator, because no older release has run in the cluster. Calls
-     * {@code next} on any thread within an election timeout: with {@link Version#NONE} if a release below level 8 may have run, and with
+     * {@code next} on any thread within an election timeout: with {@link CompatibilityVersion#NONE} if a release below level 8 may have run, and with
      * an empty result if a member does not respond.
      */
-    void askFounders(Consumer<Optional<Version>> next);
+    void askFounders(Consumer<Optional<CompatibilityVersion>> next);
 }

@@ -2,16 +2,16 @@ package dev.coracle.internal.version;
 
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.directory.ClusterFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.local.Contacts;
-import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.local.MemberAddressTracker;
+import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.request.RequestTimer;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.Timing;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
@@ -33,10 +33,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the version that each other member last reported. A member may have been rolled back since, so
- * {@link VersionRaise} does not rely on these values. Thread-safe.
+ * {@link RequiredVersionRaiser} does not rely on these values. Thread-safe.
  */
 public final class MemberVersions implements GroupVersions {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /**
      * The number of election timeouts between polls for versions. Polling is needed because followers may not be
@@ -44,33 +44,33 @@ public final class MemberVersions implements GroupVersions {
      */
     private static final int ELECTION_TIMEOUTS_PER_POLL = 3;
 
-    private final Version own;
+    private final CompatibilityVersion own;
     private final boolean usesLevels;
-    private final NodeSlot node;
+    private final RaftNodeHolder node;
     private final Supplier<Membership> membership;
     private final DataDirectory directory;
-    private final Contacts contacts;
+    private final MemberAddressTracker contacts;
     private final VersionCall calls;
     private final World.Worker worker;
     private final RequestTimer timer;
-    private final Timing timing;
+    private final MemberTiming timing;
 
-    private final Map<Long, Version> stated = new ConcurrentHashMap<>();
+    private final Map<Long, CompatibilityVersion> stated = new ConcurrentHashMap<>();
     private final Map<Long, CompletableFuture<VersionCall.Answer>> asking = new ConcurrentHashMap<>();
 
     /** The members whose version has been requested since they last connected, whether or not they responded. */
     private final Set<Long> asked = ConcurrentHashMap.newKeySet();
 
     public MemberVersions(
-            Settings<?, ?, ?> settings,
-            NodeSlot node,
+            MemberConfiguration<?, ?, ?> settings,
+            RaftNodeHolder node,
             Supplier<Membership> membership,
             DataDirectory directory,
-            Contacts contacts,
+            MemberAddressTracker contacts,
             VersionCall calls,
             World.Worker worker,
             RequestTimer timer,
-            Timing timing) {
+            MemberTiming timing) {
         this.own = settings.version();
         this.usesLevels = settings.commandLevel != null;
         this.node = node;
@@ -81,16 +81,18 @@ public final class MemberVersions implements GroupVersions {
         this.worker = worker;
         this.timer = timer;
         this.timing = timing;
-        directory.firstLevelMembers().forEach(id -> stated.put(id, new Version(Version.FIRST_LEVEL, 0)));
+        directory
+                .firstLevelMembers()
+                .forEach(id -> stated.put(id, new CompatibilityVersion(CompatibilityVersion.FIRST_LEVEL, 0)));
     }
 
     @Override
-    public Version own() {
+    public CompatibilityVersion own() {
         return own;
     }
 
     @Override
-    public Version required() {
+    public CompatibilityVersion required() {
         return membership.get().table().required();
     }
 
@@ -98,7 +100,8 @@ public final class MemberVersions implements GroupVersions {
     public int lowestApplicationVersion() {
         int lowest = node.hasReplayed() ? own.application() : 0;
         for (long id : others()) {
-            lowest = Math.min(lowest, stated.getOrDefault(id, Version.NONE).application());
+            lowest = Math.min(
+                    lowest, stated.getOrDefault(id, CompatibilityVersion.NONE).application());
         }
         return Math.max(lowest, required().application());
     }
@@ -115,7 +118,8 @@ public final class MemberVersions implements GroupVersions {
     @Override
     public OptionalLong anyOnHeap() {
         return others().stream()
-                .filter(id -> !stated.getOrDefault(id, Version.CHECKPOINTS).covers(Version.CHECKPOINTS))
+                .filter(id -> !stated.getOrDefault(id, CompatibilityVersion.CHECKPOINTS)
+                        .covers(CompatibilityVersion.CHECKPOINTS))
                 .mapToLong(Long::longValue)
                 .findFirst();
     }
@@ -126,7 +130,7 @@ public final class MemberVersions implements GroupVersions {
      */
     private SortedSet<Long> others() {
         MemberTable table = membership.get().table();
-        SortedSet<Long> ids = Ids.sorted(table.members().keySet());
+        SortedSet<Long> ids = MemberIds.sorted(table.members().keySet());
         ids.addAll(directory.member().peers().keySet());
         ids.removeIf(id -> id == node.id() || table.removed().contains(id));
         return ids;
@@ -171,16 +175,17 @@ public final class MemberVersions implements GroupVersions {
         if (running != null) {
             return running;
         }
-        var unused = calls.ask(id, contacts.addressOf(id), Version.NONE).thenAccept(answer -> {
-            Version version = answer.version();
-            if (!version.isNone() && !version.equals(stated.put(id, version))) {
-                worker.execute(this::persist);
-            }
-            if (asking.remove(id, result)) {
-                asked.add(id);
-            }
-            result.complete(answer);
-        });
+        var unused = calls.ask(id, contacts.addressOf(id), CompatibilityVersion.NONE)
+                .thenAccept(answer -> {
+                    CompatibilityVersion version = answer.version();
+                    if (!version.isNone() && !version.equals(stated.put(id, version))) {
+                        worker.execute(this::persist);
+                    }
+                    if (asking.remove(id, result)) {
+                        asked.add(id);
+                    }
+                    result.complete(answer);
+                });
         return result;
     }
 
@@ -190,8 +195,10 @@ public final class MemberVersions implements GroupVersions {
      */
     private void persist() {
         try {
-            directory.setFirstLevelMembers(Ids.sorted(stated.keySet()).stream()
-                    .filter(id -> stated.getOrDefault(id, Version.NONE).level() == Version.FIRST_LEVEL)
+            directory.setFirstLevelMembers(MemberIds.sorted(stated.keySet()).stream()
+                    .filter(id ->
+                            stated.getOrDefault(id, CompatibilityVersion.NONE).level()
+                                    == CompatibilityVersion.FIRST_LEVEL)
                     .filter(id -> !membership.get().table().removed().contains(id))
                     .toList());
         } catch (StorageException e) {
@@ -200,7 +207,7 @@ public final class MemberVersions implements GroupVersions {
     }
 
     @Override
-    public void unlessAnyIsOlder(Version needed, long deadlineNanos, Reply<?> reply, Runnable send) {
+    public void unlessAnyIsOlder(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable send) {
         if (directory.member().dialect() != Dialect.NATIVE) {
             send.run();
         } else if (node.hasStopped()) {
@@ -216,7 +223,7 @@ public final class MemberVersions implements GroupVersions {
         }
     }
 
-    private void askDoubtful(Version needed, long deadlineNanos, Reply<?> reply, Runnable send) {
+    private void askDoubtful(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable send) {
         SortedSet<Long> doubtful = others();
         doubtful.removeIf(
                 id -> asked.contains(id) && stated.getOrDefault(id, needed).covers(needed));
@@ -236,11 +243,11 @@ public final class MemberVersions implements GroupVersions {
     }
 
     @Override
-    public void askFounders(Consumer<Optional<Version>> next) {
+    public void askFounders(Consumer<Optional<CompatibilityVersion>> next) {
         ClusterFile self = directory.member();
         if (self.dialect() != Dialect.NATIVE
                 || (self.isFirstMember() && self.founding().founders() == 0)) {
-            next.accept(Optional.of(Version.NONE));
+            next.accept(Optional.of(CompatibilityVersion.NONE));
             return;
         }
         long deadlineNanos = timing.nanoTime() + Math.min(timing.electionNanos(), timing.requestNanos() / 4);
@@ -250,9 +257,9 @@ public final class MemberVersions implements GroupVersions {
         });
     }
 
-    private Optional<Version> foundingVersion(Collection<VersionCall.Answer> answers) {
-        if (answers.stream().anyMatch(answer -> answer.isOlderThan(Version.RECORDED_EFFECTS))) {
-            return Optional.of(Version.NONE);
+    private Optional<CompatibilityVersion> foundingVersion(Collection<VersionCall.Answer> answers) {
+        if (answers.stream().anyMatch(answer -> answer.isOlderThan(CompatibilityVersion.RECORDED_EFFECTS))) {
+            return Optional.of(CompatibilityVersion.NONE);
         }
         if (answers.stream().anyMatch(answer -> answer.version().isNone())) {
             return Optional.empty();
@@ -262,12 +269,12 @@ public final class MemberVersions implements GroupVersions {
                 .filter(founding -> founding.founders() > 0)
                 .toList();
         if (founders.isEmpty() || founders.size() != founders.get(0).founders()) {
-            return node.hasReplayed() ? Optional.of(Version.NONE) : Optional.empty();
+            return node.hasReplayed() ? Optional.of(CompatibilityVersion.NONE) : Optional.empty();
         }
         int level = Stream.concat(
                         founders.stream().map(ClusterFile.Founding::level),
                         answers.stream().map(answer -> answer.version().level()))
-                .reduce(Version.LEVEL, Math::min);
-        return Optional.of(new Version(level, false, 0));
+                .reduce(CompatibilityVersion.LEVEL, Math::min);
+        return Optional.of(new CompatibilityVersion(level, false, 0));
     }
 }

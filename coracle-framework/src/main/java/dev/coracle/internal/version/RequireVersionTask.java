@@ -1,13 +1,13 @@
 package dev.coracle.internal.version;
 
-import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.VoidTask;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
 
@@ -16,10 +16,10 @@ import dev.coracle.raft.Check;
  *
  * @param leader performs the task on the leader; not part of the encoding
  */
-public record RequireVersionTask(Version version, Leader leader) implements VoidTask {
+public record RequireVersionTask(CompatibilityVersion version, Leader leader) implements VoidTask {
     /** The leader's side of the task. */
     public interface Leader {
-        void require(Version needed, TaskContext local, long deadlineNanos, Reply<Done> reply);
+        void require(CompatibilityVersion needed, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply);
     }
 
     static final Leader OF_CLIENT = (needed, local, deadlineNanos, reply) -> {
@@ -31,16 +31,17 @@ public record RequireVersionTask(Version version, Leader leader) implements Void
      * unchanged.
      */
     public static RequireVersionTask ofOperator(int level, int application) {
-        if (level != 0 && (level < Version.FLAGGED_LEVEL || level > Version.LEVEL)) {
-            throw new IllegalArgumentException("level: " + level + " must be from " + Version.FLAGGED_LEVEL + " to "
-                    + Version.LEVEL + ", or 0 to leave it as it is");
+        if (level != 0 && (level < CompatibilityVersion.FLAGGED_LEVEL || level > CompatibilityVersion.LEVEL)) {
+            throw new IllegalArgumentException("level: " + level + " must be from " + CompatibilityVersion.FLAGGED_LEVEL
+                    + " to " + CompatibilityVersion.LEVEL + ", or 0 to leave it as it is");
         }
         if (application < 0 || (level == 0 && application == 0)) {
             throw new IllegalArgumentException("applicationVersion: " + application
                     + " must be at least 1, or 0 if only a level is to be required");
         }
         return new RequireVersionTask(
-                new Version(Math.max(level, Version.STATED_LEVEL), false, application), OF_CLIENT);
+                new CompatibilityVersion(Math.max(level, CompatibilityVersion.STATED_LEVEL), false, application),
+                OF_CLIENT);
     }
 
     @Override
@@ -64,17 +65,17 @@ public record RequireVersionTask(Version version, Leader leader) implements Void
     }
 
     public static RequireVersionTask read(ByteReader in, Leader leader) throws MalformedException {
-        Version version = Version.read(in);
+        CompatibilityVersion version = CompatibilityVersion.read(in);
         // Refuse lower levels, because members of those levels cannot read the entry and would stop.
         ByteReader.require(
-                version.level() >= Version.STATED_LEVEL,
+                version.level() >= CompatibilityVersion.STATED_LEVEL,
                 "level",
-                version.level() + " must be at least " + Version.STATED_LEVEL);
+                version.level() + " must be at least " + CompatibilityVersion.STATED_LEVEL);
         return new RequireVersionTask(version, leader);
     }
 
     @Override
-    public void perform(TaskContext local, long deadlineNanos, Reply<Done> reply) {
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         leader.require(version, local, deadlineNanos, reply);
     }
 }

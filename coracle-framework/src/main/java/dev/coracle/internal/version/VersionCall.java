@@ -1,17 +1,17 @@
 package dev.coracle.internal.version;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterFile.Founding;
-import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
-import dev.coracle.internal.settings.Timing;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.transport.grpc.CallException;
 import java.time.Duration;
 import java.util.Collection;
@@ -23,7 +23,7 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link CallKind#VERSION} call, which asks a node for its version and can raise its {@link VersionFloor}. Both sides
+ * The {@link CallKind#VERSION} call, which asks a node for its version and can raise its {@link DirectoryMinimumVersion}. Both sides
  * ignore trailing bytes.
  */
 public final class VersionCall {
@@ -33,19 +33,19 @@ public final class VersionCall {
     /**
      * A node's response to the version call, or a substitute if it did not respond.
      *
-     * @param version the node's version, or {@link Version#NONE} if the node did not respond
-     * @param problem why the node did not respond or could not raise its {@link VersionFloor}; empty on success
+     * @param version the node's version, or {@link CompatibilityVersion#NONE} if the node did not respond
+     * @param problem why the node did not respond or could not raise its {@link DirectoryMinimumVersion}; empty on success
      * @param founding how the node bootstrapped the cluster; sent only by initial members
      */
-    public record Answer(Version version, String problem, Founding founding) {
+    public record Answer(CompatibilityVersion version, String problem, Founding founding) {
         private static final Answer LATE = silent("timed out");
 
-        public Answer(Version version, String problem) {
+        public Answer(CompatibilityVersion version, String problem) {
             this(version, problem, Founding.NONE);
         }
 
         static Answer silent(String reason) {
-            return new Answer(Version.NONE, "does not answer (" + reason + ")");
+            return new Answer(CompatibilityVersion.NONE, "does not answer (" + reason + ")");
         }
 
         public byte[] encode() {
@@ -59,10 +59,10 @@ public final class VersionCall {
 
         public static Answer decode(byte[] bytes) throws MalformedException {
             ByteReader in = new ByteReader(bytes);
-            Version stated = Version.read(in);
+            CompatibilityVersion stated = CompatibilityVersion.read(in);
             String problem = in.text("problem");
-            Version version = stated.readLevel(in);
-            if (!version.covers(Version.RECORDED_EFFECTS) || !in.hasMore()) {
+            CompatibilityVersion version = stated.readLevel(in);
+            if (!version.covers(CompatibilityVersion.RECORDED_EFFECTS) || !in.hasMore()) {
                 return new Answer(version, problem);
             }
             int founders = in.int32("founders");
@@ -72,16 +72,16 @@ public final class VersionCall {
                     in.hasMore() ? new Founding(founders, in.int32("founderLevel")) : Founding.of(founders));
         }
 
-        boolean isOlderThan(Version needed) {
+        boolean isOlderThan(CompatibilityVersion needed) {
             return !version.isNone() && !version.covers(needed);
         }
     }
 
     private final Caller caller;
     private final RequestTimer timer;
-    private final Timing timing;
+    private final MemberTiming timing;
 
-    public VersionCall(Caller caller, RequestTimer timer, Timing timing) {
+    public VersionCall(Caller caller, RequestTimer timer, MemberTiming timing) {
         this.caller = caller;
         this.timer = timer;
         this.timing = timing;
@@ -92,23 +92,23 @@ public final class VersionCall {
      * unresponsive nodes.
      */
     private long timeoutNanos() {
-        return Math.min(GroupContacts.TIMEOUT.toNanos(), timing.requestNanos() / 2 + 1);
+        return Math.min(GroupAddressBook.TIMEOUT.toNanos(), timing.requestNanos() / 2 + 1);
     }
 
     /**
      * Requests a node's version, and raises the node's minimum version to {@code floor} unless that is
-     * {@link Version#NONE}. The future never fails.
+     * {@link CompatibilityVersion#NONE}. The future never fails.
      */
-    CompletableFuture<Answer> ask(long id, @Nullable String address, Version floor) {
+    CompletableFuture<Answer> ask(long id, @Nullable String address, CompatibilityVersion floor) {
         if (address == null) {
             return CompletableFuture.completedFuture(Answer.silent("its address is unknown"));
         }
         byte[] request = floor.write(new ByteWriter().int64(id)).toByteArray();
         CompletableFuture<Answer> answer = send(address, CallKind.VERSION, request, ATTEMPTS)
-                .thenApply(Calls.decoding(address, Answer::decode))
-                .exceptionallyCompose(error -> Calls.isUnknownKind(CallKind.VERSION, Calls.text(error))
+                .thenApply(RpcCalls.decoding(address, Answer::decode))
+                .exceptionallyCompose(error -> RpcCalls.isUnknownKind(CallKind.VERSION, RpcCalls.text(error))
                         ? askReleased(address)
-                        : CompletableFuture.completedFuture(Answer.silent(Calls.text(error))));
+                        : CompletableFuture.completedFuture(Answer.silent(RpcCalls.text(error))));
         timer.schedule(() -> answer.complete(Answer.LATE), timeoutNanos());
         return answer;
     }
@@ -119,17 +119,20 @@ public final class VersionCall {
      */
     private CompletableFuture<Answer> askReleased(String address) {
         return send(address, CallKind.IDENTIFY_JOINER, new byte[0], ATTEMPTS).handle((reply, error) -> {
-            if (error != null && !Calls.is(CallException.Kind.REFUSED, error)) {
-                return Answer.silent(Calls.text(error));
+            if (error != null && !RpcCalls.is(CallException.Kind.REFUSED, error)) {
+                return Answer.silent(RpcCalls.text(error));
             }
-            boolean first = error != null && Calls.isUnknownKind(CallKind.IDENTIFY_JOINER, Calls.text(error));
-            return new Answer(new Version(first ? Version.FIRST_LEVEL : Version.SECOND_LEVEL, 0), "");
+            boolean first = error != null && RpcCalls.isUnknownKind(CallKind.IDENTIFY_JOINER, RpcCalls.text(error));
+            return new Answer(
+                    new CompatibilityVersion(
+                            first ? CompatibilityVersion.FIRST_LEVEL : CompatibilityVersion.SECOND_LEVEL, 0),
+                    "");
         });
     }
 
     private CompletableFuture<byte[]> send(String address, CallKind kind, byte[] request, int attempts) {
-        return Calls.send(caller, 0, address, kind, request, Duration.ofNanos(timeoutNanos()))
-                .exceptionallyCompose(error -> attempts > 1 && Calls.is(CallException.Kind.UNREACHABLE, error)
+        return RpcCalls.send(caller, 0, address, kind, request, Duration.ofNanos(timeoutNanos()))
+                .exceptionallyCompose(error -> attempts > 1 && RpcCalls.is(CallException.Kind.UNREACHABLE, error)
                         ? send(address, kind, request, attempts - 1)
                         : CompletableFuture.failedFuture(error));
     }
@@ -143,13 +146,13 @@ public final class VersionCall {
             LongFunction<CompletableFuture<Answer>> ask,
             long deadlineNanos,
             Consumer<SortedMap<Long, Answer>> next) {
-        SortedMap<Long, CompletableFuture<Answer>> calls = Ids.byId();
+        SortedMap<Long, CompletableFuture<Answer>> calls = MemberIds.byId();
         ids.forEach(id -> calls.put(id, ask.apply(id)));
         CompletableFuture<Void> all = CompletableFuture.allOf(calls.values().toArray(CompletableFuture[]::new));
         timer.schedule(
                 () -> all.complete(null), Math.max(0, Math.min(timeoutNanos(), deadlineNanos - timing.nanoTime())));
         var unused = all.thenRun(() -> {
-            SortedMap<Long, Answer> answers = Ids.byId();
+            SortedMap<Long, Answer> answers = MemberIds.byId();
             calls.forEach((id, call) -> answers.put(id, call.getNow(Answer.LATE)));
             next.accept(answers);
         });
@@ -159,13 +162,13 @@ public final class VersionCall {
      * Returns a message that lists the nodes that are too old or have reported a problem, or an empty string if there
      * are none.
      */
-    static String obstacles(SortedMap<Long, Answer> answers, Version needed) {
+    static String obstacles(SortedMap<Long, Answer> answers, CompatibilityVersion needed) {
         StringJoiner text = new StringJoiner(", ");
         answers.forEach((id, answer) -> {
             if (!answer.problem.isEmpty()) {
-                text.add(Ids.nameOf(id) + " " + answer.problem);
+                text.add(MemberIds.nameOf(id) + " " + answer.problem);
             } else if (!answer.version.covers(needed)) {
-                text.add(Ids.nameOf(id) + " has " + answer.version.shortOf(needed));
+                text.add(MemberIds.nameOf(id) + " has " + answer.version.shortOf(needed));
             }
         });
         return text.toString();

@@ -1,16 +1,16 @@
 package dev.coracle.internal.version;
 
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Refusal;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.request.Attempt;
-import dev.coracle.internal.request.Route;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.function.LongSupplier;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * this check, because an older leader does not know what a newer command requires. Thread-safe.
  */
 public final class VersionGate {
-    private final Route route;
+    private final LeaderRoute route;
     private final RequireVersionTask.Leader leader;
     private final LongSupplier clusterId;
     private final @Nullable GroupVersions members;
@@ -30,23 +30,26 @@ public final class VersionGate {
      * A minimum version that a cluster's leader has confirmed. It never decreases within one cluster, but a restored
      * cluster may require a lower version.
      */
-    private record Confirmed(long clusterId, Version version) {}
+    private record Confirmed(long clusterId, CompatibilityVersion version) {}
 
-    private volatile Confirmed confirmed = new Confirmed(0, Version.NONE);
+    private volatile Confirmed confirmed = new Confirmed(0, CompatibilityVersion.NONE);
 
     private VersionGate(
-            Route route, RequireVersionTask.Leader leader, LongSupplier clusterId, @Nullable GroupVersions members) {
+            LeaderRoute route,
+            RequireVersionTask.Leader leader,
+            LongSupplier clusterId,
+            @Nullable GroupVersions members) {
         this.route = route;
         this.leader = leader;
         this.clusterId = clusterId;
         this.members = members;
     }
 
-    public static VersionGate ofMember(Route route, RequireVersionTask.Leader raise, GroupVersions members) {
+    public static VersionGate ofMember(LeaderRoute route, RequireVersionTask.Leader raise, GroupVersions members) {
         return new VersionGate(route, raise, () -> 0, members);
     }
 
-    public static VersionGate ofClient(Route route, LongSupplier clusterId) {
+    public static VersionGate ofClient(LeaderRoute route, LongSupplier clusterId) {
         return new VersionGate(route, RequireVersionTask.OF_CLIENT, clusterId, null);
     }
 
@@ -59,7 +62,7 @@ public final class VersionGate {
      * Returns the minimum version that the cluster is known to require. The leader may have confirmed a higher version
      * than this member has applied.
      */
-    public Version required() {
+    public CompatibilityVersion required() {
         return members == null ? confirmed.version : members.required().max(confirmed.version);
     }
 
@@ -67,27 +70,27 @@ public final class VersionGate {
      * Runs {@code send} once all members are known to support {@code needed}. Otherwise fails {@code reply} with an
      * outcome that says that the command was not applied. Does not block.
      */
-    public void pass(Version needed, long deadlineNanos, Reply<?> reply, Runnable send) {
+    public void pass(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable send) {
         Confirmed known = confirmed;
         long cluster = clusterId.getAsLong();
         if (needed.isNone()
                 || (known.clusterId == cluster && known.version.covers(needed))
                 || (members != null && members.required().covers(needed))) {
             send.run();
-        } else if (members != null && needed.level() < Version.STATED_LEVEL) {
+        } else if (members != null && needed.level() < CompatibilityVersion.STATED_LEVEL) {
             members.unlessAnyIsOlder(needed, deadlineNanos, reply, send);
         } else {
-            Reply<Done> required = Replies.of(
+            Reply<VoidResult> required = ReplyCallbacks.of(
                     done -> {
                         confirm(cluster, needed);
                         send.run();
                     },
                     failure -> reply.failed(forCommand(needed, failure)));
-            new Attempt<>(route, new RequireVersionTask(needed, leader), deadlineNanos, required).begin();
+            new RetryingRequest<>(route, new RequireVersionTask(needed, leader), deadlineNanos, required).begin();
         }
     }
 
-    private synchronized void confirm(long cluster, Version version) {
+    private synchronized void confirm(long cluster, CompatibilityVersion version) {
         confirmed = new Confirmed(cluster, confirmed.clusterId == cluster ? confirmed.version.max(version) : version);
     }
 
@@ -95,15 +98,15 @@ public final class VersionGate {
      * Converts a failure to require a version into the command's failure. The outcome is never unknown, because the
      * command itself was not sent.
      */
-    private static Failure forCommand(Version needed, Failure failure) {
-        if (Calls.isUnknownKind(CallKind.REQUIRE_VERSION, failure.text())) {
+    private static Failure forCommand(CompatibilityVersion needed, Failure failure) {
+        if (RpcCalls.isUnknownKind(CallKind.REQUIRE_VERSION, failure.text())) {
             return refusal(
                     needed,
-                    "the leader, " + Ids.nameOf(failure.leader())
+                    "the leader, " + MemberIds.nameOf(failure.leader())
                             + ", or the member that forwards to it runs an older Coracle");
         }
-        boolean blamesMachine =
-                Refusal.MACHINE_ON_HEAP.isIn(failure.text()) || Refusal.MACHINE_ON_DISK.isIn(failure.text());
+        boolean blamesMachine = RefusalPhrase.MACHINE_ON_HEAP.isIn(failure.text())
+                || RefusalPhrase.MACHINE_ON_DISK.isIn(failure.text());
         if (needed.isFlagged() && !needed.onDisk() && blamesMachine) {
             return refusal(needed, "the leader runs an older Coracle");
         }
@@ -116,8 +119,8 @@ public final class VersionGate {
      * Returns the failure for a command that some member cannot apply. It reuses {@code REFUSED_TRANSFER}, which every
      * release reports immediately as a retryable refusal. Older releases would not know a new failure kind.
      */
-    static Failure refusal(Version needed, String obstacles) {
-        return Replies.failure(
+    static Failure refusal(CompatibilityVersion needed, String obstacles) {
+        return ReplyCallbacks.failure(
                 Failure.Kind.REFUSED_TRANSFER,
                 "the command needs " + needed + ": " + obstacles + ". Try again when every member runs that version");
     }

@@ -4,7 +4,7 @@ import dev.coracle.Caller;
 import dev.coracle.Network;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.Kinds;
+import dev.coracle.internal.base.ClusterKinds;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.GrpcClient;
@@ -36,9 +36,9 @@ public final class GrpcNetworks implements World.Networks {
 
     private static int maxCalls(String clusterKind) {
         return switch (clusterKind) {
-            case Kinds.STORE -> STORE_CALLS;
+            case ClusterKinds.STORE -> STORE_CALLS;
             // No limit here: a host client limits each group's calls itself, and a flood must not make its pings fail.
-            case Kinds.HOST -> Integer.MAX_VALUE;
+            case ClusterKinds.HOST -> Integer.MAX_VALUE;
             default -> GrpcTransportConfig.DEFAULT_MAX_CALLS;
         };
     }
@@ -97,7 +97,7 @@ public final class GrpcNetworks implements World.Networks {
 
     @Override
     public Caller caller(@Nullable ChannelCredentials credentials) {
-        return caller(credentials, Kinds.NONE);
+        return caller(credentials, ClusterKinds.NONE);
     }
 
     @Override
@@ -107,7 +107,7 @@ public final class GrpcNetworks implements World.Networks {
                 clusterKind,
                 credentials == null ? InsecureChannelCredentials.create() : credentials,
                 maxCalls(clusterKind));
-        if (clusterKind.equals(Kinds.HOST)) {
+        if (clusterKind.equals(ClusterKinds.HOST)) {
             client.completeBundlesInline();
         }
         return new GrpcCaller(client);

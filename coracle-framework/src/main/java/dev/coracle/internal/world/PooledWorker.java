@@ -12,7 +12,7 @@ final class PooledWorker implements World.Worker, Agent {
     private final Consumer<Throwable> onError;
 
     /** The pending tasks. Guarded by itself. */
-    private final TaskQueue tasks;
+    private final ScheduledTaskQueue tasks;
 
     private volatile Runnable wakeUp = () -> {};
     private volatile Runnable leavePool = () -> {};
@@ -20,7 +20,7 @@ final class PooledWorker implements World.Worker, Agent {
     private PooledWorker(String name, Clock clock, Consumer<Throwable> onError) {
         this.name = name;
         this.onError = onError;
-        this.tasks = new TaskQueue(clock);
+        this.tasks = new ScheduledTaskQueue(clock);
     }
 
     static World.Worker start(

@@ -1,6 +1,5 @@
 package dev.coracle.internal.world;
 
-import javax.management.MBeanServer;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import dev.coracle.Heap;
 import java.lang.management.ManagementFactory;
@@ -8,6 +7,7 @@ import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
 import java.util.function.UnaryOperator;
+import javax.management.MBeanServer;
 import javax.management.ObjectName;
 import org.jspecify.annotations.Nullable;
 

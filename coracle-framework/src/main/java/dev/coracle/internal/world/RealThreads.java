@@ -118,7 +118,7 @@ public final class RealThreads implements World.Threads {
             thread.setDaemon(true);
             return thread;
         };
-        return new RealWorker(daemons, TaskQueue.FOREVER_NANOS, onError);
+        return new RealWorker(daemons, ScheduledTaskQueue.FOREVER_NANOS, onError);
     }
 
     @Override

@@ -1,7 +1,7 @@
 package dev.coracle.internal.world;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.base.FrameworkLogging;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * until another one is added.
  */
 final class RealWorker implements World.Worker {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private final ThreadFactory threads;
     private final long idleNanos;
@@ -25,7 +25,7 @@ final class RealWorker implements World.Worker {
      * The pending tasks. Guarded by {@code this}, like the fields below. Invariant: while there are tasks, there is a
      * thread.
      */
-    private final TaskQueue tasks = new TaskQueue(System::nanoTime);
+    private final ScheduledTaskQueue tasks = new ScheduledTaskQueue(System::nanoTime);
 
     private @Nullable Thread thread;
     private long lastDueNanos = System.nanoTime();

@@ -7,7 +7,7 @@ import dev.coracle.Internals;
 import dev.coracle.Journal;
 import dev.coracle.Raft;
 import dev.coracle.World;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.process.Hosts;
 import dev.coracle.node.StorageException;
@@ -47,7 +47,7 @@ class BackupSourceTest {
                 CompletableFuture<BackupSource.Opened> opened = new CompletableFuture<>();
                 source.open(
                         engine.requests().deadline(Cluster.PATIENCE),
-                        Replies.onDone(Replies.ignored(), opened::complete),
+                        ReplyCallbacks.onDone(ReplyCallbacks.ignored(), opened::complete),
                         opened::completeExceptionally);
                 opened.get().source().close();
                 assertThat(opened.get().head().lastIndex()).isGreaterThanOrEqualTo(index);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Checkpoints under the rules of Windows, where nothing tells a link from a copy. */
 @ExtendWith(WindowsRules.class)
 @Tag("slow")
-class WindowsCheckpointsTest extends CheckpointStoreTest {
+class WindowsCheckpointsTest extends CheckpointSnapshotStoreTest {
     /** Appends to one open file, which it links although it changes. */
     private static final class Appender implements DiskStateMachine<String, Long> {
         private Path file;

@@ -3,7 +3,7 @@ package dev.coracle.internal.member;
 import dev.coracle.Internals;
 import dev.coracle.Raft;
 import dev.coracle.World;
-import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.local.MemberLifecycle;
 
 /** Shows tests in other packages the resources of a member. */
 public final class Engines {
@@ -13,7 +13,7 @@ public final class Engines {
         return Internals.engine(raft).resources().worker;
     }
 
-    public static Lifecycle lifecycle(Raft<?, ?, ?> raft) {
+    public static MemberLifecycle lifecycle(Raft<?, ?, ?> raft) {
         return Internals.engine(raft).resources().lifecycle;
     }
 }

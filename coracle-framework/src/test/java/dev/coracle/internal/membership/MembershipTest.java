@@ -20,16 +20,16 @@ import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.TamperedWorld;
 import dev.coracle.World;
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.request.Attempt;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RelayedRequest;
+import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Identity;
+import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.node.Disk;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -380,7 +380,7 @@ class MembershipTest {
         Path path = cluster.directory(name);
         World world = World.real();
         try (DataDirectory opened = DataDirectory.open(world.disk(), path)) {
-            opened.change(file -> file.withPeers(Ids.byId()));
+            opened.change(file -> file.withPeers(MemberIds.byId()));
         }
     }
 
@@ -485,7 +485,7 @@ class MembershipTest {
 
     @Test
     void aJoinThatWasOvertakenDoesNotBringARemovedNodeBack() throws Exception {
-        CompletableFuture<Done> gate = new CompletableFuture<>();
+        CompletableFuture<VoidResult> gate = new CompletableFuture<>();
         AtomicInteger held = new AtomicInteger();
         World real = World.real();
         Raft<String, Long, Journal> first = cluster.builder("a")
@@ -528,7 +528,7 @@ class MembershipTest {
             try (Raft<String, Long, Journal> second = start.join()) {
                 first.remove(second.id()).join();
             }
-            gate.complete(Done.DONE);
+            gate.complete(VoidResult.DONE);
             until("it has ended", overtaken::hasEnded);
             assertThat(overtaken.failure.get().text()).contains("was removed");
             assertThat(addresses(first)).containsExactly(first.raftAddress());
@@ -538,7 +538,7 @@ class MembershipTest {
     private static Outcome join(Raft<String, Long, Journal> leader, JoinTask join) {
         Outcome outcome = new Outcome();
         long deadlineNanos = System.nanoTime() + Cluster.PATIENCE.toNanos();
-        new Attempt<>(Internals.engine(leader).requests().route(), join, deadlineNanos, outcome).begin();
+        new RetryingRequest<>(Internals.engine(leader).requests().route(), join, deadlineNanos, outcome).begin();
         return outcome;
     }
 
@@ -568,8 +568,8 @@ class MembershipTest {
                     // answers.
                     broken.set(true);
                     try {
-                        Identity own = Identity.read(new ByteReader(request));
-                        byte[] others = new Identity(own.clusterId(), 2, 7).encode();
+                        RemoteMemberIdentity own = RemoteMemberIdentity.read(new ByteReader(request));
+                        byte[] others = new RemoteMemberIdentity(own.clusterId(), 2, 7).encode();
                         network.call(network.boundAddress(), CallKind.CONFIRM_IDENTITY.number(), others, timeout);
                     } catch (ByteReader.MalformedException e) {
                         return CompletableFuture.failedFuture(e);
@@ -593,12 +593,12 @@ class MembershipTest {
     }
 
     /** How an attempt ended. */
-    private static final class Outcome implements Reply<Done> {
+    private static final class Outcome implements Reply<VoidResult> {
         private final AtomicReference<Failure> failure = new AtomicReference<>();
-        private final AtomicReference<Done> result = new AtomicReference<>();
+        private final AtomicReference<VoidResult> result = new AtomicReference<>();
 
         @Override
-        public void done(Done done) {
+        public void done(VoidResult done) {
             result.set(done);
         }
 
@@ -690,7 +690,7 @@ class MembershipTest {
         World world = World.real();
         try (World.Worker worker = world.threads().worker("test");
                 GrpcClient client = GrpcClient.open(first.clusterId(), InsecureChannelCredentials.create())) {
-            LeaderTask<Ticket> task = new ReserveIdTask("default", "127.0.0.1:9", 7);
+            LeaderTask<JoinTicket> task = new ReserveIdTask("default", "127.0.0.1:9", 7);
             long deadlineNanos = System.nanoTime() + Cluster.PATIENCE.toNanos();
             List<String> both = List.of(stranger.raftAddress(), first.raftAddress());
             assertThat(new RelayedRequest<>(caller(client), worker, world.clock(), both, task, deadlineNanos)

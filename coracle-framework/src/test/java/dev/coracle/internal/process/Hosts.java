@@ -9,6 +9,6 @@ public final class Hosts {
     private Hosts() {}
 
     public static DataDirectory directory(Raft<?, ?, ?> raft) {
-        return ((DirectoryStorage) Internals.engine(raft).context().storage()).directory();
+        return ((RootGroupStorage) Internals.engine(raft).context().storage()).directory();
     }
 }

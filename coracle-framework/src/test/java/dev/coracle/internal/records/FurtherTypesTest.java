@@ -99,8 +99,8 @@ class FurtherTypesTest {
         assertThat(read.sorted().map().keySet()).containsExactly("aa", "b");
     }
 
-    private static Shape shape() {
-        return Shape.of(
+    private static CodecSchema shape() {
+        return CodecSchema.of(
                 CODEC,
                 Codec.nullable(Codec.list(Codec.records(RecordCodecTest.Everything.class))),
                 Codec.records(RecordCodecTest.Bytes.class));
@@ -108,18 +108,18 @@ class FurtherTypesTest {
 
     @Test
     void theStoredShapeNeverChanges() throws IOException {
-        assertThat(Shape.decode(fixture("shape-1"))).isEqualTo(shape());
+        assertThat(CodecSchema.decode(fixture("shape-1"))).isEqualTo(shape());
         assertThat(shape().encode()).isEqualTo(fixture("shape-1"));
     }
 
     @Test
     void damagedBytesAreRefused() {
         fuzz(CODEC.encode(VALUE), CODEC::decode);
-        Shape shape = shape();
-        fuzz(shape.encode(), Shape::decode);
+        CodecSchema shape = shape();
+        fuzz(shape.encode(), CodecSchema::decode);
         // Behind the checksum.
-        Codec<Shape> shapes = Codec.records(Shape.class);
-        fuzz(shapes.encode(shape), bytes -> ShapeChanges.forbidden(shapes.decode(bytes), shape));
+        Codec<CodecSchema> shapes = Codec.records(CodecSchema.class);
+        fuzz(shapes.encode(shape), bytes -> SchemaCompatibilityChecker.forbidden(shapes.decode(bytes), shape));
     }
 
     private static void fuzz(byte[] valid, Function<byte[], Object> reader) {

@@ -4,22 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Caller;
 import dev.coracle.Codec;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.command.QueryTask;
-import dev.coracle.internal.request.Attempt;
+import dev.coracle.internal.request.LeaderRoute;
 import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.request.ParkedAttempts;
+import dev.coracle.internal.request.ParkedRequests;
 import dev.coracle.internal.request.ResultDecoder;
-import dev.coracle.internal.request.Route;
+import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.transport.grpc.CallException;
@@ -52,7 +52,7 @@ class RemoteRouteTest {
     private final List<Failure> failures = new ArrayList<>();
     private final Set<String> silent = new HashSet<>();
     private final Hosts hosts = new Hosts(newPeers());
-    private final Route route =
+    private final LeaderRoute route =
             new RemoteRoute(hosts.peers.sender, hosts, hosts.parked, ResultDecoder.AT_ONCE, RemoteRoute.Limit.NONE);
 
     private long nowNanos;
@@ -60,17 +60,17 @@ class RemoteRouteTest {
     private long leader = 1;
     private long slowQuery;
 
-    private final class Hosts extends HostLocator {
-        final Peers peers;
+    private final class Hosts extends HostedLeaderLocator {
+        final MonitoredPeerRegistry peers;
 
-        Hosts(Peers peers) {
-            super("group", peers.sender, new ParkedAttempts());
+        Hosts(MonitoredPeerRegistry peers) {
+            super("group", peers.sender, new ParkedRequests());
             this.peers = peers;
             onLeader(1);
         }
 
         @Override
-        public Destination locate(Attempt<?> attempt, long now) {
+        public RequestDestination locate(RetryingRequest<?> attempt, long now) {
             List<ReplicaRow> replicas = LongStream.of(1, 2, 3)
                     .mapToObj(host -> new ReplicaRow(host, host, false))
                     .toList();
@@ -79,7 +79,7 @@ class RemoteRouteTest {
         }
 
         @Override
-        protected Peer peer(long host) {
+        protected MonitoredPeer peer(long host) {
             return host == 0 ? null : peers.of(host, 0, "host" + host);
         }
 
@@ -89,12 +89,12 @@ class RemoteRouteTest {
         }
 
         @Override
-        protected String explain(Throwable error, Peer peer) {
-            return Calls.text(error);
+        protected String explain(Throwable error, MonitoredPeer peer) {
+            return RpcCalls.text(error);
         }
     }
 
-    private Peers newPeers() {
+    private MonitoredPeerRegistry newPeers() {
         Clock clock = new Clock() {
             @Override
             public long nanoTime() {
@@ -106,9 +106,10 @@ class RemoteRouteTest {
                 return 0;
             }
         };
-        Sender.Timer later = (task, delayNanos) -> timer.add(new Due(nowNanos + delayNanos, tasks++, task));
-        Sender sender = new Sender(clock, 10 * Peer.TICK_NANOS, later, () -> false, () -> null, true, Runnable::run);
-        return new Peers(sender, new Caller() {
+        SenderContext.Timer later = (task, delayNanos) -> timer.add(new Due(nowNanos + delayNanos, tasks++, task));
+        SenderContext sender = new SenderContext(
+                clock, 10 * MonitoredPeer.TICK_NANOS, later, () -> false, () -> null, true, Runnable::run);
+        return new MonitoredPeerRegistry(sender, new Caller() {
             @Override
             public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
                 CompletableFuture<byte[]> reply = new CompletableFuture<>();
@@ -135,7 +136,7 @@ class RemoteRouteTest {
     }
 
     private void run(int ticks) {
-        long endNanos = nowNanos + ticks * Peer.TICK_NANOS;
+        long endNanos = nowNanos + ticks * MonitoredPeer.TICK_NANOS;
         while (!timer.isEmpty() && timer.peek().nanos <= endNanos) {
             Due next = timer.remove();
             nowNanos = next.nanos;
@@ -145,7 +146,11 @@ class RemoteRouteTest {
     }
 
     private void send(LeaderTask<Long> task) {
-        new Attempt<>(route, task, nowNanos + TimeUnit.MINUTES.toNanos(1), Replies.of(result -> {}, failures::add))
+        new RetryingRequest<>(
+                        route,
+                        task,
+                        nowNanos + TimeUnit.MINUTES.toNanos(1),
+                        ReplyCallbacks.of(result -> {}, failures::add))
                 .begin();
     }
 
@@ -223,7 +228,7 @@ class RemoteRouteTest {
         run(3);
         leader = 2;
 
-        sent.get(0).reply.complete(TaskCodec.failure(Replies.failure(Failure.Kind.TIMED_OUT, "late")));
+        sent.get(0).reply.complete(TaskCodec.failure(ReplyCallbacks.failure(Failure.Kind.TIMED_OUT, "late")));
         run(20);
 
         assertThat(addresses()).containsExactly("host1");
@@ -234,7 +239,7 @@ class RemoteRouteTest {
     void aQueryIsRelayedOnlyAfterAReplicaHasNamedTheLeaderThatIsOutOfReach() {
         silent.add("host1");
         query();
-        sent.get(0).reply.complete(TaskCodec.failure(Replies.refused("no")));
+        sent.get(0).reply.complete(TaskCodec.failure(ReplyCallbacks.refused("no")));
         run(20);
 
         query();
@@ -311,7 +316,7 @@ class RemoteRouteTest {
     @Test
     void aHostThatIsNoLongerUsedIsNoLongerPinged() {
         query();
-        sent.get(0).reply.complete(TaskCodec.failure(Replies.refused("no")));
+        sent.get(0).reply.complete(TaskCodec.failure(ReplyCallbacks.refused("no")));
 
         run(200);
 

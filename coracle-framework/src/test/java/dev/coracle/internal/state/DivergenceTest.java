@@ -33,8 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("slow")
 class DivergenceTest {
-    private static final byte[] COMMAND = Envelope.wrap("right".getBytes(StandardCharsets.UTF_8));
-    private static final byte[] DAMAGED = Envelope.wrap("wrong".getBytes(StandardCharsets.UTF_8));
+    private static final byte[] COMMAND = EntryEnvelope.wrap("right".getBytes(StandardCharsets.UTF_8));
+    private static final byte[] DAMAGED = EntryEnvelope.wrap("wrong".getBytes(StandardCharsets.UTF_8));
 
     @TempDir
     Path directory;
@@ -204,7 +204,7 @@ class DivergenceTest {
         }
         long last = Internals.engine(rafts.get(0)).replica().hash().index();
         for (Raft<String, Long, Journal> raft : rafts) {
-            HashChain chain = Internals.engine(raft).replica().hash();
+            AppliedEntryHashChain chain = Internals.engine(raft).replica().hash();
             Await.until(
                     "it has caught up",
                     () -> chain.index() >= last || raft.stopped().isDone());

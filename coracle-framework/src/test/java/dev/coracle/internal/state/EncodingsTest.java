@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
 import dev.coracle.SessionId;
-import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeSingle;
@@ -26,12 +26,12 @@ class EncodingsTest {
     private static final long HIGH = 0x8000_0000_0000_0001L;
 
     private static MemberTable table() {
-        SortedMap<Long, MemberTable.Details> news = Ids.byId();
+        SortedMap<Long, MemberTable.Details> news = MemberIds.byId();
         news.put(1L, new MemberTable.Details("127.0.0.1:60061", 7));
         news.put(HIGH, new MemberTable.Details("[::1]:60062", 0));
         ConfState all = new ConfState(List.of(1L, 2L), List.of(HIGH), List.of(), List.of(), false);
         ConfState fewer = new ConfState(List.of(1L), List.of(HIGH), List.of(), List.of(), false);
-        return MemberTable.EMPTY.withConfiguration(all, news).withConfiguration(fewer, Ids.byId());
+        return MemberTable.EMPTY.withConfiguration(all, news).withConfiguration(fewer, MemberIds.byId());
     }
 
     @Test
@@ -67,15 +67,16 @@ class EncodingsTest {
     @Test
     void aSnapshotsHeadLeavesTheRestToTheApplication() throws Exception {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        Sessions sessions = new Sessions();
+        ClientSessionTable sessions = new ClientSessionTable();
         sessions.open(7, HIGH);
-        HashChain.Point hash = new HashChain.Point(3, 5, -7);
-        new SnapshotHead(table(), sessions.pin(), hash).write(out);
+        AppliedEntryHashChain.Point hash = new AppliedEntryHashChain.Point(3, 5, -7);
+        new SnapshotHeader(table(), sessions.pin(), hash).write(out);
         out.write(42);
         ByteArrayInputStream in = new ByteArrayInputStream(out.toByteArray());
-        SnapshotHead read = SnapshotHead.read(in);
+        SnapshotHeader read = SnapshotHeader.read(in);
         assertThat(read.table()).isEqualTo(table());
-        assertThat(SessionsTest.encode(read.sessions())).isEqualTo(SessionsTest.encode(sessions.pin()));
+        assertThat(ClientSessionTableTest.encode(read.sessions()))
+                .isEqualTo(ClientSessionTableTest.encode(sessions.pin()));
         assertThat(read.hash()).isEqualTo(hash);
         assertThat(in.read()).isEqualTo(42);
         assertThat(in.read()).isEqualTo(-1);
@@ -91,14 +92,15 @@ class EncodingsTest {
         data.writeInt(table.length);
         data.write(table);
         ByteArrayOutputStream written = new ByteArrayOutputStream();
-        new SnapshotHead(table(), Sessions.none(), null).write(written);
+        new SnapshotHeader(table(), ClientSessionTable.none(), null).write(written);
         // What says no more is written so to this day: an older version reads it.
         assertThat(written.toByteArray()).isEqualTo(out.toByteArray());
         data.write(42);
         ByteArrayInputStream in = new ByteArrayInputStream(out.toByteArray());
-        SnapshotHead read = SnapshotHead.read(in);
+        SnapshotHeader read = SnapshotHeader.read(in);
         assertThat(read.table()).isEqualTo(table());
-        assertThat(SessionsTest.encode(read.sessions())).isEqualTo(SessionsTest.encode(Sessions.none()));
+        assertThat(ClientSessionTableTest.encode(read.sessions()))
+                .isEqualTo(ClientSessionTableTest.encode(ClientSessionTable.none()));
         assertThat(read.hash()).isNull();
         assertThat(in.read()).isEqualTo(42);
     }
@@ -106,17 +108,17 @@ class EncodingsTest {
     @Test
     void aHeadOfALaterVersionIsRefused() throws Exception {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        new SnapshotHead(table(), Sessions.none(), HashChain.Point.BEGIN).write(out);
+        new SnapshotHeader(table(), ClientSessionTable.none(), AppliedEntryHashChain.Point.BEGIN).write(out);
         byte[] bytes = out.toByteArray();
         bytes[11] = 6;
-        assertThatThrownBy(() -> SnapshotHead.read(new ByteArrayInputStream(bytes)))
+        assertThatThrownBy(() -> SnapshotHeader.read(new ByteArrayInputStream(bytes)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("update this node");
     }
 
     @Test
     void aForeignSnapshotIsRefused() {
-        assertThatThrownBy(() -> SnapshotHead.read(new ByteArrayInputStream(new byte[100])))
+        assertThatThrownBy(() -> SnapshotHeader.read(new ByteArrayInputStream(new byte[100])))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("did not write it");
     }
@@ -124,33 +126,35 @@ class EncodingsTest {
     @Test
     void envelopesAreReadAsWritten() throws Exception {
         for (byte[] command : new byte[][] {{}, {1}, {1, 2}}) {
-            assertThat(Envelope.decode(Envelope.wrap(command)))
+            assertThat(EntryEnvelope.decode(EntryEnvelope.wrap(command)))
                     .isInstanceOfSatisfying(
-                            Envelope.Command.class,
+                            EntryEnvelope.Command.class,
                             read -> assertThat(read.payload()).isEqualTo(command));
         }
-        Envelope.InSession numbered = new Envelope.InSession(new SessionId(5, HIGH), 7, 3, new byte[] {1, 2});
-        assertThat(Envelope.decode(numbered.encode())).isInstanceOfSatisfying(Envelope.InSession.class, read -> {
-            assertThat(read.session()).isEqualTo(numbered.session());
-            assertThat(read.sequence()).isEqualTo(7);
-            assertThat(read.lowest()).isEqualTo(3);
-            assertThat(read.payload()).containsExactly(1, 2);
-        });
-        Envelope.OpenSession open = new Envelope.OpenSession(HIGH);
-        assertThat(Envelope.decode(open.encode())).isEqualTo(open);
-        Envelope.CloseSession closed = new Envelope.CloseSession(new SessionId(5, HIGH));
-        assertThat(Envelope.decode(closed.encode())).isEqualTo(closed);
-        Envelope.ReserveId reserve = new Envelope.ReserveId("localhost:1", HIGH);
-        assertThat(Envelope.decode(reserve.encode())).isEqualTo(reserve);
-        Envelope.RecordMember record = new Envelope.RecordMember(HIGH, "localhost:1", 3);
-        assertThat(Envelope.decode(record.encode())).isEqualTo(record);
+        EntryEnvelope.InSession numbered = new EntryEnvelope.InSession(new SessionId(5, HIGH), 7, 3, new byte[] {1, 2});
+        assertThat(EntryEnvelope.decode(numbered.encode()))
+                .isInstanceOfSatisfying(EntryEnvelope.InSession.class, read -> {
+                    assertThat(read.session()).isEqualTo(numbered.session());
+                    assertThat(read.sequence()).isEqualTo(7);
+                    assertThat(read.lowest()).isEqualTo(3);
+                    assertThat(read.payload()).containsExactly(1, 2);
+                });
+        EntryEnvelope.OpenSession open = new EntryEnvelope.OpenSession(HIGH);
+        assertThat(EntryEnvelope.decode(open.encode())).isEqualTo(open);
+        EntryEnvelope.CloseSession closed = new EntryEnvelope.CloseSession(new SessionId(5, HIGH));
+        assertThat(EntryEnvelope.decode(closed.encode())).isEqualTo(closed);
+        EntryEnvelope.ReserveId reserve = new EntryEnvelope.ReserveId("localhost:1", HIGH);
+        assertThat(EntryEnvelope.decode(reserve.encode())).isEqualTo(reserve);
+        EntryEnvelope.RecordMember record = new EntryEnvelope.RecordMember(HIGH, "localhost:1", 3);
+        assertThat(EntryEnvelope.decode(record.encode())).isEqualTo(record);
     }
 
     @Test
     void numbersThatNoSessionGivesAreRefused() {
         for (long[] numbers : new long[][] {{3, 4}, {3, 0}, {0, 0}, {-1, -2}}) {
-            byte[] bytes = new Envelope.InSession(new SessionId(5, 6), numbers[0], numbers[1], new byte[1]).encode();
-            assertThatThrownBy(() -> Envelope.decode(bytes))
+            byte[] bytes =
+                    new EntryEnvelope.InSession(new SessionId(5, 6), numbers[0], numbers[1], new byte[1]).encode();
+            assertThatThrownBy(() -> EntryEnvelope.decode(bytes))
                     .isInstanceOf(MalformedException.class)
                     .hasMessageContaining("lowest: " + numbers[1] + " must be from 1 to sequence " + numbers[0]);
         }
@@ -158,7 +162,7 @@ class EncodingsTest {
 
     @Test
     void anUnknownEnvelopeSaysWhatToDo() {
-        assertThatThrownBy(() -> Envelope.decode(new byte[] {5, 1, 1}))
+        assertThatThrownBy(() -> EntryEnvelope.decode(new byte[] {5, 1, 1}))
                 .isInstanceOf(MalformedException.class)
                 .hasMessageContaining("kind: 5 is not known here")
                 .hasMessageContaining("update this node");
@@ -168,12 +172,13 @@ class EncodingsTest {
     void contextsNameOneMemberAChange() throws Exception {
         MemberTable.Details known = new MemberTable.Details("localhost:1", 5);
         List<ConfChangeSingle> one = List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, 4));
-        Bytes context = MemberContext.encode(known);
-        assertThat(MemberContext.decode(new ConfChangeV2(ConfChangeTransition.AUTO, one, context)))
+        Bytes context = ConfChangeContextCodec.encode(known);
+        assertThat(ConfChangeContextCodec.decode(new ConfChangeV2(ConfChangeTransition.AUTO, one, context)))
                 .containsOnlyKeys(4L)
                 .containsValue(known);
-        assertThat(MemberContext.decode(ConfChangeV2.LEAVE_JOINT)).isEmpty();
-        assertThatThrownBy(() -> MemberContext.decode(new ConfChangeV2(ConfChangeTransition.AUTO, List.of(), context)))
+        assertThat(ConfChangeContextCodec.decode(ConfChangeV2.LEAVE_JOINT)).isEmpty();
+        assertThatThrownBy(() ->
+                        ConfChangeContextCodec.decode(new ConfChangeV2(ConfChangeTransition.AUTO, List.of(), context)))
                 .isInstanceOf(MalformedException.class);
     }
 

@@ -2,10 +2,10 @@ package dev.coracle.internal.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.internal.directory.AgreementFile;
 import dev.coracle.internal.directory.ClusterFile;
-import dev.coracle.internal.effects.state.AgreementStore;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.directory.EffectAgreementFile;
+import dev.coracle.internal.effects.state.MatchedDigestStore;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.FileDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,14 +26,16 @@ class RequiredVersionFormatTest {
     })
     void theEntryAndTheMemberTable(int level, boolean onDisk, String type, String tableVersion, String bytes)
             throws Exception {
-        Version required = new Version(level, onDisk, 7);
+        CompatibilityVersion required = new CompatibilityVersion(level, onDisk, 7);
         byte[] entry = HexFormat.of().parseHex("0201" + type + bytes);
-        assertThat(new Envelope.RequireVersion(required).encode()).isEqualTo(entry);
-        assertThat(Envelope.RequireVersion.in(entry)).isEqualTo(required);
+        assertThat(new EntryEnvelope.RequireVersion(required).encode()).isEqualTo(entry);
+        assertThat(EntryEnvelope.RequireVersion.in(entry)).isEqualTo(required);
 
         byte[] table = HexFormat.of().parseHex(tableVersion + "0000000000000001" + "00000000" + "00000000" + bytes);
         assertThat(MemberTable.EMPTY.withRequired(required).encode()).isEqualTo(table);
-        assertThat(MemberTable.decode(table).withRequired(new Version(3, 6)).required())
+        assertThat(MemberTable.decode(table)
+                        .withRequired(new CompatibilityVersion(3, 6))
+                        .required())
                 .isEqualTo(required);
     }
 
@@ -62,7 +64,7 @@ class RequiredVersionFormatTest {
                 """.formatted(format, number, flag == null ? "" : flag + "\n", checksum);
         Path path = Files.writeString(directory.resolve(ClusterFile.NAME), text);
         ClusterFile file = ClusterFile.read(new FileDisk(), directory);
-        assertThat(file.floor()).isEqualTo(new Version(level, onDisk, 7));
+        assertThat(file.floor()).isEqualTo(new CompatibilityVersion(level, onDisk, 7));
         file.write(new FileDisk(), directory);
         assertThat(path).hasContent(text);
     }
@@ -88,7 +90,7 @@ class RequiredVersionFormatTest {
                 """;
         Path path = Files.writeString(directory.resolve(ClusterFile.NAME), text);
         ClusterFile file = ClusterFile.read(new FileDisk(), directory);
-        assertThat(file.floor()).isEqualTo(Version.NORMALIZED_EFFECTS);
+        assertThat(file.floor()).isEqualTo(CompatibilityVersion.NORMALIZED_EFFECTS);
         assertThat(file.founding()).isEqualTo(new ClusterFile.Founding(3, 9));
         file.write(new FileDisk(), directory);
         assertThat(path).hasContent(text);
@@ -116,7 +118,7 @@ class RequiredVersionFormatTest {
                 """;
         Path path = Files.writeString(directory.resolve(ClusterFile.NAME), text);
         ClusterFile file = ClusterFile.read(new FileDisk(), directory);
-        assertThat(file.floor()).isEqualTo(Version.RECORDED_EFFECTS);
+        assertThat(file.floor()).isEqualTo(CompatibilityVersion.RECORDED_EFFECTS);
         assertThat(file.founding()).isEqualTo(new ClusterFile.Founding(1, 8));
         file.write(new FileDisk(), directory);
         assertThat(path).hasContent(text);
@@ -124,6 +126,7 @@ class RequiredVersionFormatTest {
         Files.write(
                 directory.resolve("effects-agreed"),
                 HexFormat.of().parseHex("0000000000000003000000000000000900000002000000000000000b4820bd22"));
-        assertThat(new AgreementFile(new FileDisk(), directory, 7).read()).isEqualTo(new AgreementStore.Range(3, 9));
+        assertThat(new EffectAgreementFile(new FileDisk(), directory, 7).read())
+                .isEqualTo(new MatchedDigestStore.Range(3, 9));
     }
 }

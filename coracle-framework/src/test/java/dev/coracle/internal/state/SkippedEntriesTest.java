@@ -7,10 +7,10 @@ import dev.coracle.Codec;
 import dev.coracle.Journal;
 import dev.coracle.SessionId;
 import dev.coracle.StartException;
-import dev.coracle.internal.effects.state.EffectRules;
+import dev.coracle.internal.effects.state.EffectEntryApplier;
 import dev.coracle.internal.local.FailureAdvice;
-import dev.coracle.internal.settings.EntryName;
-import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.ClusterEntryId;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
@@ -21,29 +21,29 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SkippedEntriesTest {
-    private static final byte[] COMMAND = Envelope.wrap(new byte[] {'a'});
-    private static final byte[] UNDECODABLE = Envelope.wrap(new byte[] {(byte) 0xff});
+    private static final byte[] COMMAND = EntryEnvelope.wrap(new byte[] {'a'});
+    private static final byte[] UNDECODABLE = EntryEnvelope.wrap(new byte[] {(byte) 0xff});
 
-    private static Replica<String, Long> skipping(long... indexes) throws StartException {
-        Replica<String, Long> replica = new Replica<>(
+    private static ReplicatedState<String, Long> skipping(long... indexes) throws StartException {
+        ReplicatedState<String, Long> replica = new ReplicatedState<>(
                 new Journal(),
-                MachineSnapshots.ofStreams(new Journal()),
+                StateMachineSnapshotter.ofStreams(new Journal()),
                 Codec.utf8(),
                 Codec.int64(),
                 null,
                 null,
-                NativeFormat.INSTANCE,
+                NativeLogFormat.INSTANCE,
                 false,
-                new EffectRules<>(new Settings<>(new Journal(), Codec.utf8(), Codec.int64())));
+                new EffectEntryApplier<>(new MemberConfiguration<>(new Journal(), Codec.utf8(), Codec.int64())));
         for (long index : indexes) {
-            replica.skips().add("skipEntry", new EntryName(7, index), 7);
+            replica.skips().add("skipEntry", new ClusterEntryId(7, index), 7);
         }
         return replica;
     }
 
     @Test
     void severalCommandsAreSkippedWithoutBeingDecoded() throws Exception {
-        Replica<String, Long> replica = skipping(2, 1, 9);
+        ReplicatedState<String, Long> replica = skipping(2, 1, 9);
 
         assertThat(replica.apply(1, 1, UNDECODABLE)).isInstanceOf(Failure.class);
         assertThat(replica.apply(2, 1, COMMAND)).isInstanceOf(Failure.class);
@@ -56,7 +56,8 @@ class SkippedEntriesTest {
     @CsvSource({"'', 53", "0000000000000053, 000000000000005353"})
     void theFlagInAnEntrySkipsIt(String plain, String flagged) throws Exception {
         byte[] context = HexFormat.of().parseHex(plain);
-        Entry entry = SkipFlag.addTo(SkipFlag.addTo(new Entry(1, 1, EntryType.NORMAL, COMMAND, context)));
+        Entry entry =
+                SkippedEntryFlag.addTo(SkippedEntryFlag.addTo(new Entry(1, 1, EntryType.NORMAL, COMMAND, context)));
 
         assertThat(entry.context()).asHexString().isEqualTo(flagged);
         assertThat(skipping().apply(1, 1, COMMAND, entry.context())).isInstanceOf(Failure.class);
@@ -65,7 +66,7 @@ class SkippedEntriesTest {
 
     @Test
     void anUndecodableCommandIsNamedAndNotHashed() throws Exception {
-        Replica<String, Long> replica = skipping();
+        ReplicatedState<String, Long> replica = skipping();
 
         assertThatThrownBy(() -> replica.apply(1, 1, UNDECODABLE)).isInstanceOf(IllegalStateException.class);
         assertThat(FailureAdvice.of(replica.tracker().failed(), 7, "--skip-entry"))
@@ -75,14 +76,14 @@ class SkippedEntriesTest {
 
     @Test
     void entriesWithoutANewCommandAreNotSkipped() throws Exception {
-        Replica<String, Long> plain = skipping();
-        Replica<String, Long> skipping = skipping(1, 3, 4);
-        byte[] inSession = new Envelope.InSession(new SessionId(1, 5), 1, 1, new byte[] {'a'}).encode();
+        ReplicatedState<String, Long> plain = skipping();
+        ReplicatedState<String, Long> skipping = skipping(1, 3, 4);
+        byte[] inSession = new EntryEnvelope.InSession(new SessionId(1, 5), 1, 1, new byte[] {'a'}).encode();
 
-        for (Replica<String, Long> replica : List.of(plain, skipping)) {
-            replica.apply(1, 1, new Envelope.OpenSession(5).encode());
+        for (ReplicatedState<String, Long> replica : List.of(plain, skipping)) {
+            replica.apply(1, 1, new EntryEnvelope.OpenSession(5).encode());
             replica.apply(2, 1, inSession);
-            assertThat(replica.apply(4, 1, inSession)).isInstanceOf(Sessions.Outcome.Cached.class);
+            assertThat(replica.apply(4, 1, inSession)).isInstanceOf(ClientSessionTable.Outcome.Cached.class);
         }
 
         assertThat(skipping.hash().end()).isEqualTo(plain.hash().end());

@@ -7,8 +7,8 @@ import dev.coracle.Codec;
 import dev.coracle.Journal;
 import dev.coracle.Raft;
 import dev.coracle.RaftException;
-import dev.coracle.internal.effects.state.EffectRules;
-import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.effects.state.EffectEntryApplier;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.SnapshotMetadata;
 import java.io.ByteArrayInputStream;
@@ -25,24 +25,24 @@ import org.junit.jupiter.api.io.TempDir;
 /** In which version a member writes its snapshots, and what it opens no session for: members of older versions. */
 @Timeout(60)
 class SnapshotVersionTest {
-    private static final byte[] COMMAND = Envelope.wrap("a".getBytes(StandardCharsets.UTF_8));
+    private static final byte[] COMMAND = EntryEnvelope.wrap("a".getBytes(StandardCharsets.UTF_8));
     private static final int VERSION_OFFSET = 8;
 
-    private static Replica<String, Long> replica(boolean olderMembers) {
+    private static ReplicatedState<String, Long> replica(boolean olderMembers) {
         Journal journal = new Journal();
-        return new Replica<>(
+        return new ReplicatedState<>(
                 journal,
-                MachineSnapshots.ofStreams(journal),
+                StateMachineSnapshotter.ofStreams(journal),
                 Codec.utf8(),
                 Codec.int64(),
                 null,
                 null,
-                NativeFormat.INSTANCE,
+                NativeLogFormat.INSTANCE,
                 olderMembers,
-                new EffectRules<>(new Settings<>(journal, Codec.utf8(), Codec.int64())));
+                new EffectEntryApplier<>(new MemberConfiguration<>(journal, Codec.utf8(), Codec.int64())));
     }
 
-    private static byte[] snapshot(Replica<String, Long> replica) throws IOException {
+    private static byte[] snapshot(ReplicatedState<String, Long> replica) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         try (dev.coracle.node.StateMachine.PinnedSnapshot pinned = replica.snapshot(SnapshotMetadata.EMPTY)) {
             pinned.writeTo(out);
@@ -54,13 +54,13 @@ class SnapshotVersionTest {
         return ByteBuffer.wrap(snapshot).getInt(VERSION_OFFSET);
     }
 
-    private static void restore(Replica<String, Long> replica, byte[] snapshot) throws IOException {
+    private static void restore(ReplicatedState<String, Long> replica, byte[] snapshot) throws IOException {
         replica.restore(new SnapshotMetadata(1, 1, ConfState.EMPTY), new ByteArrayInputStream(snapshot));
     }
 
     @Test
     void withOlderMembersASnapshotIsWhatTheyWroteThemselves() throws Exception {
-        Replica<String, Long> replica = replica(true);
+        ReplicatedState<String, Long> replica = replica(true);
         replica.apply(1, 1, COMMAND);
         byte[] table = replica.membership().table().encode();
         // Magic, version, length, member table, and the journal: a count and one line.
@@ -79,10 +79,10 @@ class SnapshotVersionTest {
     @Test
     void snapshotsOfBothVersionsAreTakenWhicheverIsWritten() throws Exception {
         for (boolean from : new boolean[] {false, true}) {
-            Replica<String, Long> sender = replica(from);
+            ReplicatedState<String, Long> sender = replica(from);
             sender.apply(1, 1, COMMAND);
             for (boolean to : new boolean[] {false, true}) {
-                Replica<String, Long> receiver = replica(to);
+                ReplicatedState<String, Long> receiver = replica(to);
                 restore(receiver, snapshot(sender));
                 assertThat(version(snapshot(receiver))).isEqualTo(to ? 1 : 2);
             }
@@ -91,8 +91,8 @@ class SnapshotVersionTest {
 
     @Test
     void sessionsThatAreThereAlreadyAreNotLost() throws Exception {
-        Replica<String, Long> replica = replica(true);
-        replica.apply(1, 1, new Envelope.OpenSession(7).encode());
+        ReplicatedState<String, Long> replica = replica(true);
+        replica.apply(1, 1, new EntryEnvelope.OpenSession(7).encode());
         assertThat(version(snapshot(replica))).isEqualTo(2);
     }
 

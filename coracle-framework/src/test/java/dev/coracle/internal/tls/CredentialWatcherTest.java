@@ -35,7 +35,7 @@ class CredentialWatcherTest {
     void unusedCredentialsAreNotPolledAndTheirNextUseReadsTheFiles(@TempDir Path folder) throws Exception {
         Path authorities = TlsFixtures.write(folder.resolve("authorities"), "authority");
         CredentialFiles files = new CredentialFiles(null, null, authorities, null, "");
-        Credentials credentials = files.load(new RealClock());
+        ReloadableCredentials credentials = files.load(new RealClock());
         CredentialWatcher.watch(files, credentials, worker);
         for (int i = 0; i < 5; i++) {
             assertThat(credentials.withdrawals()).isZero();

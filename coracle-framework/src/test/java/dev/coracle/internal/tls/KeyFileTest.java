@@ -73,7 +73,7 @@ class KeyFileTest {
     })
     void whatTheJdkReadsIsRead(String certificate, String key, String password) throws IOException {
         List<X509Certificate> certificates = read(certificate, password).certificates();
-        assertThat(Chains.presentedBy(KeyPairs.manager(read(key, password), certificates), true))
+        assertThat(CertificateChains.presentedBy(KeyManagerBuilder.manager(read(key, password), certificates), true))
                 .containsExactlyInAnyOrderElementsOf(certificates);
     }
 
@@ -119,7 +119,7 @@ class KeyFileTest {
     @CsvSource({"x25519.key, XDH", "pss-sha1.key, the same digest for MGF1"})
     void aKeyThatCannotSignIsNotCalledAnother(String name, String reason) throws IOException {
         KeyFile file = read(name, "");
-        assertThatThrownBy(() -> KeyPairs.manager(file, file.certificates()))
+        assertThatThrownBy(() -> KeyManagerBuilder.manager(file, file.certificates()))
                 .hasMessageContainingAll("TLS cannot sign", reason);
     }
 
@@ -156,7 +156,7 @@ class KeyFileTest {
             try {
                 KeyFile file =
                         new KeyFile(Path.of(name), mutations.mutated(sound), name.endsWith(".p12") ? "" : "secret");
-                KeyPairs.manager(file, name.startsWith("member") ? file.certificates() : certificates);
+                KeyManagerBuilder.manager(file, name.startsWith("member") ? file.certificates() : certificates);
             } catch (IllegalArgumentException e) {
                 assertThat(e).hasMessageStartingWith(name + " holds");
             }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.contracts.Mutations;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.rpc.Calls;
+import dev.coracle.internal.rpc.RpcCalls;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +34,7 @@ class DigestMessagesTest {
         mutate(REPLY, DigestReply::decode);
     }
 
-    private static void mutate(byte[] sound, Calls.Decoder<?> decoder) {
+    private static void mutate(byte[] sound, RpcCalls.Decoder<?> decoder) {
         new Mutations("digests", 1).read(sound, 2_000, 256 << 10, bytes -> {
             try {
                 return decoder.decode(bytes) != null;
@@ -46,7 +46,7 @@ class DigestMessagesTest {
 
     @Test
     void otherIndexesAndUnaskedMembersAreNotCompared() {
-        assertThat(Comparison.of(Map.of(1L, done(5), 2L, done(6))).problems())
+        assertThat(DigestComparison.of(Map.of(1L, done(5), 2L, done(6))).problems())
                 .containsExactly(
                         "node 2 cannot be compared: it pinned its state at another index; try again",
                         "node 3 cannot be compared: it has just joined; try again");

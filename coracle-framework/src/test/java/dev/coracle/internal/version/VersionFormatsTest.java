@@ -12,8 +12,8 @@ import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.request.TaskCodec;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
-import dev.coracle.internal.settings.Timing;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.FileDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The bytes and names by which members state what they can read. Every later version must keep them. */
 class VersionFormatsTest {
     private static final HexFormat HEX = HexFormat.of();
-    private static final Version VERSION = new Version(3, 7);
+    private static final CompatibilityVersion VERSION = new CompatibilityVersion(3, 7);
 
     @Test
     void theCallThatAsksForAVersion() {
@@ -55,7 +55,7 @@ class VersionFormatsTest {
             @Override
             public void close() {}
         };
-        VersionCall call = new VersionCall(node, new RequestTimer(idle), new Timing(() -> 0, 1, 10, 50));
+        VersionCall call = new VersionCall(node, new RequestTimer(idle), new MemberTiming(() -> 0, 1, 10, 50));
         VersionCall.Answer answer = new VersionCall.Answer(VERSION, "x");
         assertThat(call.ask(2, "host:1", VERSION)).isCompletedWithValue(answer);
         assertThat(HEX.formatHex(answer.encode())).startsWith(reply);
@@ -66,16 +66,18 @@ class VersionFormatsTest {
     void theAnswerStatesLevel5BehindWhatOlderMembersRead(boolean onDisk, String stated, String flag) throws Exception {
         String older = stated + "00000007" + "0000000178";
         String reply = older + "00000005" + flag;
-        VersionCall.Answer answer = new VersionCall.Answer(new Version(5, onDisk, 7), "x");
+        VersionCall.Answer answer = new VersionCall.Answer(new CompatibilityVersion(5, onDisk, 7), "x");
         assertThat(HEX.formatHex(answer.encode())).isEqualTo(reply);
         assertThat(VersionCall.Answer.decode(HEX.parseHex(reply + "ff"))).isEqualTo(answer);
-        assertThat(VersionCall.Answer.decode(HEX.parseHex(older)).version()).isEqualTo(new Version(3, onDisk, 7));
+        assertThat(VersionCall.Answer.decode(HEX.parseHex(older)).version())
+                .isEqualTo(new CompatibilityVersion(3, onDisk, 7));
     }
 
     @Test
     void aFounderStatesItsLevelBehindWhatLevel8Reads() throws Exception {
         String reply = "0000000300000000" + "00000000" + "0000000900" + "00000003";
-        var answer = new VersionCall.Answer(Version.NORMALIZED_EFFECTS, "", new ClusterFile.Founding(3, 9));
+        var answer =
+                new VersionCall.Answer(CompatibilityVersion.NORMALIZED_EFFECTS, "", new ClusterFile.Founding(3, 9));
         assertThat(HEX.formatHex(answer.encode())).isEqualTo(reply + "00000009");
         assertThat(VersionCall.Answer.decode(answer.encode())).isEqualTo(answer);
         assertThat(VersionCall.Answer.decode(HEX.parseHex(reply)).founding()).isEqualTo(new ClusterFile.Founding(3, 8));
@@ -86,7 +88,7 @@ class VersionFormatsTest {
         for (String request : List.of("000000050000000700", "0000000500000007")) {
             assertThat(RequireVersionTask.read(new ByteReader(HEX.parseHex(request)), null)
                             .version())
-                    .isEqualTo(new Version(5, false, 7));
+                    .isEqualTo(new CompatibilityVersion(5, false, 7));
         }
     }
 

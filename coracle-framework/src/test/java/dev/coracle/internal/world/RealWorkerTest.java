@@ -34,7 +34,7 @@ class RealWorkerTest {
     @Test
     void aRepeatedTaskRunsAgainWhateverItThrows() throws InterruptedException {
         CountDownLatch runs = new CountDownLatch(3);
-        try (RealWorker worker = worker(TaskQueue.FOREVER_NANOS)) {
+        try (RealWorker worker = worker(ScheduledTaskQueue.FOREVER_NANOS)) {
             worker.repeat(
                     () -> {
                         runs.countDown();
@@ -49,7 +49,7 @@ class RealWorkerTest {
 
     @Test
     void onlyTheTasksThatWereDueRunAfterTheCloseAndInTheirOrder() throws InterruptedException {
-        RealWorker worker = worker(TaskQueue.FOREVER_NANOS);
+        RealWorker worker = worker(ScheduledTaskQueue.FOREVER_NANOS);
         CompletableFuture<Boolean> closed = new CompletableFuture<>();
         List<String> ran = new CopyOnWriteArrayList<>();
         worker.schedule(() -> ran.add("distant"), Long.MAX_VALUE);

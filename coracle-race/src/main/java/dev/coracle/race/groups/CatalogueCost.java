@@ -1,15 +1,15 @@
 package dev.coracle.race.groups;
 
-import dev.coracle.internal.catalogue.Catalogue;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.GroupRowMap;
 import dev.coracle.internal.catalogue.GroupTraits;
-import dev.coracle.internal.catalogue.Rows;
 import dev.coracle.internal.hosts.planner.HostProfile;
-import dev.coracle.internal.hosts.planner.Planner;
-import dev.coracle.internal.hosts.planner.Survey;
+import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.raft.ConfState;
 import java.util.List;
 import java.util.Map;
@@ -31,9 +31,9 @@ final class CatalogueCost {
     private static final int TURNS = 21;
     private static final int CYCLES = 200;
 
-    private final List<Catalogue> catalogues =
-            Stream.generate(Catalogue::new).limit(HOSTS.size()).toList();
-    private final Survey survey = new Survey(
+    private final List<GroupCatalogue> catalogues =
+            Stream.generate(GroupCatalogue::new).limit(HOSTS.size()).toList();
+    private final HostProfileSurvey survey = new HostProfileSurvey(
             HOSTS,
             HOSTS.stream()
                     .collect(Collectors.toMap(
@@ -78,18 +78,18 @@ final class CatalogueCost {
         CatalogueState state = catalogues.get(0).state();
         String name = "tenant-" + state.nextGroup();
         apply(new CatalogueCommand.Create(
-                new CatalogueCommand.Declare(List.of(new Declaration(name, 0, TRAITS, 0)), 1),
-                Map.of(name, new Planner(state, survey).placeNow(name, TRAITS.type(), 3)),
+                new CatalogueCommand.Declare(List.of(new GroupDeclaration(name, 0, TRAITS, 0)), 1),
+                Map.of(name, new PlacementPlanner(state, survey).placeNow(name, TRAITS.type(), 3)),
                 state.nextKey()));
         return catalogues.get(0).state().require(name);
     }
 
     private void apply(CatalogueCommand command) {
         byte[] entry = CatalogueCommand.CODEC.encode(command);
-        for (Catalogue catalogue : catalogues) {
-            Rows before = catalogue.state().groups();
+        for (GroupCatalogue catalogue : catalogues) {
+            GroupRowMap before = catalogue.state().groups();
             String result = catalogue.apply(CatalogueCommand.CODEC.decode(entry));
-            if (!result.equals(Catalogue.ACCEPTED)
+            if (!result.equals(GroupCatalogue.ACCEPTED)
                     || catalogue.state().groups().changedSince(before).size() > 1) {
                 throw new IllegalStateException(command + " has ended with \"" + result + "\"");
             }

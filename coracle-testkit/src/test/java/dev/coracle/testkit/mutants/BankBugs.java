@@ -11,7 +11,7 @@ final class BankBugs {
             new Mutant(
                     "a release with other effects goes unnoticed",
                     RULE,
-                    "internal/effects/state/ChangeDetector.java",
+                    "internal/effects/state/EffectMismatchDetector.java",
                     "if (!agrees) {",
                     "if (false) {"),
             new Mutant(
@@ -23,19 +23,19 @@ final class BankBugs {
             new Mutant(
                     "a copy is not held",
                     RULE,
-                    "internal/effects/leader/BeginProposer.java",
+                    "internal/effects/leader/EffectActivationProposer.java",
                     "!origin.isHeldCopy() && origin.isUnreleasedCopy(group, clusterId)",
                     "false"),
             new Mutant(
                     "a recovery forgets the skipped entries",
                     RULE,
-                    "internal/state/SkipFiles.java",
+                    "internal/state/SkippedEntryFiles.java",
                     "entry.index() > commit",
                     "true"),
             new Mutant(
                     "a group takes a return before it has logged the receipt",
                     RULE,
-                    "internal/effects/leader/ReceiptCheck.java",
+                    "internal/effects/leader/SenderReceiptSync.java",
                     "!state.hasPending(address)",
                     "true"));
 

@@ -22,7 +22,7 @@ final class CheckpointBugs {
             bug(
                     "the parent is not synced when a checkpoint gets its name",
                     Invariant.SOUND_DISK_ACCEPTED,
-                    "Checkpoints.java",
+                    "CheckpointDirectories.java",
                     "disk.syncDirectory(parent.root());",
                     ""),
             bug(
@@ -46,19 +46,19 @@ final class CheckpointBugs {
             bug(
                     "a machine is closed while a state is pinned",
                     Invariant.OPEN_BEFORE_USE,
-                    "DiskMachine.java",
+                    "DiskStateMachineManager.java",
                     "pin.close();",
                     ""),
             bug(
                     "a checkpoint that was sent is never deleted",
                     Invariant.ONE_CHECKPOINT_KEPT,
-                    "CheckpointStore.java",
+                    "CheckpointSnapshotStore.java",
                     "releaser.execute(hold::close);",
                     "if (!whole) { releaser.execute(hold::close); }"),
             bug(
                     "a checkpoint that the node has ignored is not deleted",
                     Invariant.ROOM_SUFFICES,
-                    "CheckpointStore.java",
+                    "CheckpointSnapshotStore.java",
                     "snapshots.delete(group, id);",
                     ""));
 

@@ -164,7 +164,7 @@ final class HarnessBugs {
             new Mutant(
                     "a command is tried again whose fate is unknown",
                     ONCE,
-                    "internal/request/Attempt.java",
+                    "internal/request/RetryingRequest.java",
                     "case UNKNOWN, TIMED_OUT -> task.isIdempotent() && !route.hasStopped();",
                     "case UNKNOWN, TIMED_OUT -> !route.hasStopped();"),
             new Mutant(
@@ -204,13 +204,13 @@ final class HarnessBugs {
             new Mutant(
                     "a snapshot's members are those of the time at which it is written",
                     SAME,
-                    "internal/state/Replica.java",
+                    "internal/state/ReplicatedState.java",
                     "format.writeHead(head, out);",
-                    "format.writeHead(new SnapshotHead(membership.table(), head.sessions(), head.hash(), head.checkpoint()), out);"),
+                    "format.writeHead(new SnapshotHeader(membership.table(), head.sessions(), head.hash(), head.checkpoint()), out);"),
             new Mutant(
                     "a snapshot's members are not restored",
                     SAME,
-                    "internal/state/Replica.java",
+                    "internal/state/ReplicatedState.java",
                     "changed(metadata.index(), head.table(), metadata.confState());",
                     "changed(metadata.index(), membership.table(), metadata.confState());"),
             new Mutant(
@@ -222,32 +222,32 @@ final class HarnessBugs {
             new Mutant(
                     "a snapshot forgets the sessions",
                     ONCE,
-                    "internal/state/Replica.java",
+                    "internal/state/ReplicatedState.java",
                     "sessions.restore(head.sessions());",
-                    "sessions.restore(Sessions.none());"),
+                    "sessions.restore(ClientSessionTable.none());"),
             new Mutant(
                     "a session forgets that its command was skipped",
                     ONCE,
-                    "internal/state/Replica.java",
+                    "internal/state/ReplicatedState.java",
                     "sessions.refused(command, index);",
                     ""),
             new Mutant(
                     "a command of a session is applied each time that it comes",
                     ONCE,
-                    "internal/state/Sessions.java",
+                    "internal/state/ClientSessionTable.java",
                     "if (answer != null) {",
                     "if (answer != null && answer.size < -1) {"),
             new Mutant(
                     "a node with an emptied directory asks nobody whether its id is new",
                     WHO,
-                    "internal/identity/IdentityCheck.java",
+                    "internal/identity/InitialMemberIdCheck.java",
                     "needed = others.isEmpty() ? 0 : others.size() / 2 + 1;",
                     "needed = 0;"),
             new Mutant(
                     "a node answers for a directory that it does not know",
                     WHO,
-                    "internal/identity/PeerAdmission.java",
-                    "String refusal = Identity.refusal(other.id(), knownIncarnation(table, other.id()), other.incarnation());",
+                    "internal/identity/MemberConnectionAdmission.java",
+                    "String refusal = RemoteMemberIdentity.refusal(other.id(), knownIncarnation(table, other.id()), other.incarnation());",
                     "String refusal = null;"),
             new Mutant(
                     "requests outlive their deadlines",
@@ -264,7 +264,7 @@ final class HarnessBugs {
             new Mutant(
                     "a request whose connection broke was not sent",
                     ONCE,
-                    "internal/rpc/Calls.java",
+                    "internal/rpc/RpcCalls.java",
                     "if (!call.mayHaveArrived()) {",
                     "if (call.kind() == CallException.Kind.UNREACHABLE) {"),
             new Mutant(
@@ -306,13 +306,13 @@ final class HarnessBugs {
             new Mutant(
                     "an older version starts after the way back is closed",
                     VERSIONS,
-                    "internal/version/VersionFloor.java",
+                    "internal/version/DirectoryMinimumVersion.java",
                     "if (!settings.version().covers(floor)) {",
                     "if (floor.level() < 0) {"),
             new Mutant(
                     "a joiner's version is not checked",
                     VERSIONS,
-                    "internal/version/VersionFloor.java",
+                    "internal/version/DirectoryMinimumVersion.java",
                     "if (floor.isNone()) {",
                     "if (floor.level() >= 0) {"),
             new Mutant(
@@ -330,7 +330,7 @@ final class HarnessBugs {
             new Mutant(
                     "nobody learns where members have moved",
                     COME_AND_GO,
-                    "internal/membership/LeaderSearch.java",
+                    "internal/membership/LeaderlessPeerSearch.java",
                     "contacts.learnFromMember(member, address);",
                     ""),
             new Mutant(
@@ -360,7 +360,7 @@ final class HarnessBugs {
             new Mutant(
                     "an Error of a query stops the member",
                     SERVES,
-                    "internal/application/ApplicationCode.java",
+                    "internal/application/ApplicationCodeGuard.java",
                     "return code.apply(argument);\n        } catch (Throwable thrown) {",
                     "return code.apply(argument);\n        } catch (RuntimeException thrown) {"),
             new Mutant(
@@ -372,9 +372,9 @@ final class HarnessBugs {
             new Mutant(
                     "a client's requests name no cluster",
                     WHO,
-                    "internal/route/Try.java",
-                    "TaskCalls.send(target.caller, target.clusterId,",
-                    "TaskCalls.send(target.caller, 0,"),
+                    "internal/route/InFlightCall.java",
+                    "LeaderTaskSender.send(target.caller, target.clusterId,",
+                    "LeaderTaskSender.send(target.caller, 0,"),
             new Mutant(
                     "a connection stays where a stale name has led it",
                     SERVES,
@@ -384,19 +384,19 @@ final class HarnessBugs {
             new Mutant(
                     "a member answers a call that is meant for another",
                     READS,
-                    "internal/rpc/Receiver.java",
+                    "internal/rpc/ReceiverIdCheck.java",
                     "named == RawNode.NONE || named == ownId",
                     "true"),
             new Mutant(
                     "a check's refusal lifts the doubt of an earlier try",
                     ONCE,
-                    "internal/request/Attempt.java",
+                    "internal/request/RetryingRequest.java",
                     "earlier == null || refusedQuery ||",
                     "earlier == null || failure.kind() == Failure.Kind.COMMAND_REFUSED ||"),
             new Mutant(
                     "a founder that is listed alone derives the same cluster id again",
                     WHO,
-                    "internal/process/NewMember.java",
+                    "internal/process/NewMemberInitializer.java",
                     "first.size() == 1 ? ClusterIds.founded(",
                     "first.isEmpty() ? ClusterIds.founded("),
             new Mutant(
@@ -420,37 +420,37 @@ final class HarnessBugs {
             new Mutant(
                     "a verification pins on all members without a trial",
                     HARM,
-                    "internal/verify/Verifier.java",
+                    "internal/verify/ClusterStateVerifier.java",
                     "members.size() > 1",
                     "members.isEmpty()"),
             new Mutant(
                     "a member does not tell that it hangs while it pins its state",
                     HARM,
-                    "internal/state/PinPermit.java",
+                    "internal/state/StatePinPermit.java",
                     "return pinning;",
                     "return false;"),
             new Mutant(
                     "a snapshot that throws stops the member",
                     HARM,
-                    "internal/state/Replica.java",
+                    "internal/state/ReplicatedState.java",
                     "guard.pin(() -> snapshots.pin(metadata.index(), required()))",
                     "snapshots.pin(metadata.index(), required())"),
             new Mutant(
                     "callers of another kind are admitted",
                     WHO,
-                    "internal/identity/PeerAdmission.java",
-                    "Kinds.match(ownKind, clusterKind)",
-                    "Kinds.match(Kinds.NONE, clusterKind)"),
+                    "internal/identity/MemberConnectionAdmission.java",
+                    "ClusterKinds.match(ownKind, clusterKind)",
+                    "ClusterKinds.match(ClusterKinds.NONE, clusterKind)"),
             new Mutant(
                     "an older copy of a directory is let in",
                     COPIED,
-                    "internal/identity/CopyCheck.java",
+                    "internal/identity/CopiedDirectoryDetector.java",
                     "!StartHistory.mayInclude(starts, last.start)",
                     "starts.isEmpty()"),
             new Mutant(
                     "a clone is let in beside its original",
                     COPIED,
-                    "internal/identity/CopyCheck.java",
+                    "internal/identity/CopiedDirectoryDetector.java",
                     "if (contacts.isReachableElsewhere(caller.node(), caller.address())) {",
                     "if (caller.node() == 0) {"),
             new Mutant(
@@ -465,7 +465,7 @@ final class HarnessBugs {
             new Mutant(
                     "one of two voters is removed in one step",
                     COME_AND_GO,
-                    "internal/membership/Reconfiguration.java",
+                    "internal/membership/MembershipChangeRunner.java",
                     "if (removedVoters(change) == 0",
                     "if (removedVoters(change) >= 0"),
             new Mutant(

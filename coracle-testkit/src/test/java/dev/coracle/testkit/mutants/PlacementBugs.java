@@ -9,43 +9,43 @@ final class PlacementBugs {
             new Mutant(
                     "the source leaves before the target votes",
                     "MOVES_ADD_FIRST",
-                    "internal/hosts/members/MemberPlan.java",
+                    "internal/hosts/members/MembershipChangePlan.java",
                     "boolean successorsVote = allVote &&",
                     "boolean successorsVote ="),
             new Mutant(
                     "a replica that returns to a host has its old id",
                     "NUMBERS_USED_ONCE",
-                    "internal/catalogue/Transition.java",
+                    "internal/catalogue/CatalogueTransition.java",
                     "new ReplicaRow((long) additions << Integer.SIZE | host,",
                     "new ReplicaRow(assignment == null ? (long) additions << Integer.SIZE | host : host,"),
             new Mutant(
                     "moves go on when the hosts are even",
                     "PLACEMENT_SETTLES",
-                    "internal/hosts/planner/Loads.java",
+                    "internal/hosts/planner/HostLoads.java",
                     "return difference >= 2 ||",
                     "return difference >= 1 ||"),
             new Mutant(
                     "nothing moves to a new host",
                     "PLACEMENT_SETTLES",
-                    "internal/hosts/planner/Planner.java",
+                    "internal/hosts/planner/PlacementPlanner.java",
                     "movable.forEach(this::evenOut);",
                     ""),
             new Mutant(
                     "a move ignores the heap of its target",
                     "MOVES_FIT",
-                    "internal/hosts/planner/Rooms.java",
+                    "internal/hosts/planner/FreeCapacity.java",
                     "return fitsHeap(row, host) &&",
                     "return"),
             new Mutant(
                     "a move ignores the disk of its target",
                     "MOVES_FIT",
-                    "internal/hosts/planner/Rooms.java",
+                    "internal/hosts/planner/FreeCapacity.java",
                     " && fitsDisk(row, host);",
                     ";"),
             new Mutant(
                     "a target loads whatever arrives",
                     "HEAPS_KEEP_ROOM",
-                    "internal/hosts/replicas/ArrivalGuard.java",
+                    "internal/hosts/replicas/IncomingReplicaGuard.java",
                     "if (heap.isFull()) {",
                     "if (heap.isFull() && ended) {"),
             new Mutant(
@@ -63,13 +63,13 @@ final class PlacementBugs {
             new Mutant(
                     "a new host is ready while copies are missing",
                     "MAINTENANCE_KEEPS_MAJORITY",
-                    "internal/membership/NativeMembership.java",
+                    "internal/membership/NativeMembershipProtocol.java",
                     "directory.setAwaitsCopies(host && !learner);",
                     ""),
             new Mutant(
                     "zones do not count",
                     "ZONES_ARE_DISPENSABLE",
-                    "internal/hosts/planner/Loads.java",
+                    "internal/hosts/planner/HostLoads.java",
                     "int dispensable = Math.max(1, (replicas - 1) / 2);",
                     "int dispensable = replicas;"),
             new Mutant(
@@ -81,19 +81,19 @@ final class PlacementBugs {
             new Mutant(
                     "a name is free as soon as its group is deleted",
                     "ENDED_GROUPS_ARE_SILENT",
-                    "internal/catalogue/Deletions.java",
-                    "next.values().removeIf(Deletion::isComplete);",
+                    "internal/catalogue/DeletedGroups.java",
+                    "next.values().removeIf(PendingGroupDeletion::isComplete);",
                     "next.clear();"),
             new Mutant(
                     "a client follows its name to a successor",
                     "SUCCESSORS_ARE_APART",
-                    "internal/client/GroupLocator.java",
+                    "internal/client/ClientGroupLocator.java",
                     "first = earliest != null && earliest.rootId == rootId ? earliest : place;",
                     ""),
             new Mutant(
                     "the messages to a group that does not exist are dropped",
                     "CREATED_GROUPS_KEEP_ALL",
-                    "internal/effects/state/EffectRules.java",
+                    "internal/effects/state/EffectEntryApplier.java",
                     "if (!message.isReturn()) {",
                     "if (message.isReturn()) {"));
 

@@ -12,13 +12,13 @@ final class PodBugs {
             new Mutant(
                     "a silent founder counts as empty",
                     "ONE_DIRECTORY_AN_ID",
-                    "internal/identity/Survey.java",
+                    "internal/identity/BootstrapProbeRound.java",
                     "return unknown.reason();",
                     "return \"\";"),
             new Mutant(
                     "an empty directory takes the id of the founder at its address",
                     "ONE_DIRECTORY_AN_ID",
-                    "internal/identity/ClusterSearch.java",
+                    "internal/identity/BootstrapDiscovery.java",
                     "if (member.founders().contains(self)) {\n                return found(member.clusterId(), member.founders());",
                     "if (member.founders().stream().anyMatch(first -> first.address().equals(self.address()))) {"
                             + " return found(member.clusterId(), member.founders().stream()"
@@ -26,7 +26,7 @@ final class PodBugs {
             new Mutant(
                     "empty founders ignore the calls of later pods",
                     "ONE_DIRECTORY_AN_ID",
-                    "internal/identity/WaitingPort.java",
+                    "internal/identity/BootstrapPortHandler.java",
                     "suspect(caller.address());",
                     ""));
 

@@ -10,7 +10,7 @@ final class StoreBugs {
             bug(
                     "time is taken off a lease whatever its stamp is",
                     Invariant.ONE_VALID_HOLD,
-                    "model/Transition.java",
+                    "model/StoreStateTransition.java",
                     "lease.stamp() != aging.stamp() || ",
                     ""),
             bug(
@@ -28,13 +28,13 @@ final class StoreBugs {
             bug(
                     "a process asks its own member although that is behind",
                     Invariant.STALLED_MEMBER_BLOCKS_NOBODY,
-                    "member/OwnQuestions.java",
+                    "member/LocalQueryRouter.java",
                     "setBehind(failed",
                     "setBehind(false"),
             bug(
                     "revisions do not jump in a restored cluster",
                     Invariant.TOKENS_RISE,
-                    "model/Transition.java",
+                    "model/StoreStateTransition.java",
                     "Math.max(micros, state.revision() + 1)",
                     "state.revision() + 1"),
             bug(
@@ -46,25 +46,25 @@ final class StoreBugs {
             bug(
                     "an attempt that gives up leaves its key",
                     Invariant.LOCKS_BECOME_FREE,
-                    "lock/Acquisition.java",
+                    "lock/LockAcquisition.java",
                     "(won, failure) -> withdrawUnlessWon()",
                     "(won, failure) -> current.set(null)"),
             bug(
                     "a writer waits only for writers",
                     Invariant.WRITERS_ARE_ALONE,
-                    "lock/Locks.java",
-                    "new Turns(writers, all)",
-                    "new Turns(writers, writers)"),
+                    "lock/LockManager.java",
+                    "new FifoAdmissionRule(writers, all)",
+                    "new FifoAdmissionRule(writers, writers)"),
             bug(
                     "the first waiter takes a permit when none is left",
                     Invariant.PERMITS_SUFFICE,
-                    "lock/Permits.java",
+                    "lock/SemaphoreAdmissionRule.java",
                     "long free = permits - countOf(result)",
                     "long free = permits + 1 - countOf(result)"),
             bug(
                     "a cancelled future gets its lock all the same",
                     Invariant.CANCELLING_FREES,
-                    "lock/Locks.java",
+                    "lock/LockManager.java",
                     "() -> discard(acquisition, held)",
                     "() -> {}"),
             bug(
@@ -76,25 +76,25 @@ final class StoreBugs {
             bug(
                     "a release waits for a leader that was replaced",
                     Invariant.LOCKS_FOLLOW_THE_LEADER,
-                    "lock/Claim.java",
+                    "lock/LockClaim.java",
                     "requests.once(new Request.Write(Op.all(",
                     "requests.propose(new Request.Write(Op.all("),
             bug(
                     "a leader accepts growth when a heap is full",
                     Invariant.STATE_FITS_HEAPS,
-                    "member/GrowthGate.java",
+                    "member/HeapAdmissionGate.java",
                     "tightest.freeBytes(state) > 0",
                     "true"),
             bug(
                     "a cursor skips the revision that wakes it",
                     Invariant.WATCHES_COMPLETE,
-                    "member/Waiters.java",
+                    "member/KeyChangeWaiters.java",
                     "end(wait, next, event.revision() - 1)",
                     "end(wait, next, event.revision())"),
             bug(
                     "a write is repeated without a session",
                     Invariant.LINEARIZABILITY,
-                    "client/Requests.java",
+                    "client/StoreRequestSender.java",
                     "sessions.propose(command, timeLeft)",
                     "cluster.propose(command, timeLeft.get().dividedBy(8).plusNanos(1))"
                             + ".exceptionallyCompose(failure -> cluster.propose(command, timeLeft.get()))"));

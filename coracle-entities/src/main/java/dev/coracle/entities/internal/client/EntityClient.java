@@ -7,11 +7,11 @@ import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.Query;
+import dev.coracle.entities.internal.format.EntityStrings;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.Texts;
-import dev.coracle.entities.internal.schema.Schema;
-import dev.coracle.entities.internal.schema.Values;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.EntityValueCodec;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Entities} by encoding commands and queries, and sending each to the shard of its entity. */
 public final class EntityClient<S> implements Entities<S> {
-    private final Schema<S> schema;
-    private final Router router;
+    private final EntitySchema<S> schema;
+    private final EntityShardRouter router;
     private final @Nullable Duration timeout;
 
-    public EntityClient(Schema<S> schema, Router router, @Nullable Duration timeout) {
+    public EntityClient(EntitySchema<S> schema, EntityShardRouter router, @Nullable Duration timeout) {
         this.schema = schema;
         this.router = router;
         this.timeout = timeout;
@@ -32,7 +32,7 @@ public final class EntityClient<S> implements Entities<S> {
 
     @Override
     public EntityRef<S> of(String key) {
-        return new Ref(Texts.entityKey(key));
+        return new Ref(EntityStrings.entityKey(key));
     }
 
     @Override
@@ -86,7 +86,7 @@ public final class EntityClient<S> implements Entities<S> {
 
         private <R extends @Nullable Object> CompletableFuture<R> send(
                 Object request, Mode mode, BiFunction<byte[], Integer, Input> input) {
-            Values<R> results = schema.requests().resultOf(request);
+            EntityValueCodec<R> results = schema.requests().resultOf(request);
             return router.<R>request(
                     shard,
                     input.apply(schema.requests().encode(request), results.checksum()),

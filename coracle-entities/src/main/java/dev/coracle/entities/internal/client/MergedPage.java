@@ -5,7 +5,7 @@ import dev.coracle.entities.Page;
 import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Listing;
-import dev.coracle.entities.internal.schema.Values;
+import dev.coracle.entities.internal.schema.EntityValueCodec;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 record MergedPage<V>(List<Page.Entry<byte[], V>> rows, boolean hasMore) {
     /** Requests a {@link Listing} from every shard, and merges them into one page. */
     static <V> CompletableFuture<MergedPage<V>> of(
-            Router router,
+            EntityShardRouter router,
             Input request,
             DecidingStateMachine.Mode mode,
             @Nullable Duration timeout,
-            Values<V> values,
+            EntityValueCodec<V> values,
             int limit) {
         return IntStream.range(0, router.shards())
                 .mapToObj(shard ->
@@ -35,7 +35,7 @@ record MergedPage<V>(List<Page.Entry<byte[], V>> rows, boolean hasMore) {
                 .orElseThrow();
     }
 
-    private static <V> MergedPage<V> read(Answer answer, Values<V> values) {
+    private static <V> MergedPage<V> read(Answer answer, EntityValueCodec<V> values) {
         Listing listing = Listing.CODEC.decode(answer.orThrow());
         return new MergedPage<>(
                 listing.items().stream()

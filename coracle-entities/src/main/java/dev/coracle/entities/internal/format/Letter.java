@@ -27,12 +27,12 @@ public record Letter(
     public static final int MAX_BYTES = Effects.MAX_MESSAGE_BYTES - 2048;
 
     public Letter {
-        Texts.entityKey(to);
-        Texts.entityKey(from);
+        EntityStrings.entityKey(to);
+        EntityStrings.entityKey(from);
         Objects.requireNonNull(command, "command");
-        Texts.name("fromType", fromType);
+        EntityStrings.name("fromType", fromType);
         if (!fromShards.isEmpty()) {
-            Texts.name("fromShards", fromShards);
+            EntityStrings.name("fromShards", fromShards);
         }
     }
 

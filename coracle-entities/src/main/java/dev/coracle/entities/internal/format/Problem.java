@@ -21,9 +21,9 @@ public record Problem(Kind kind, String code, String text) {
 
     public Problem {
         if (Objects.requireNonNull(kind, "kind") == Kind.REFUSED) {
-            Texts.name("code", code);
+            EntityStrings.name("code", code);
         }
-        text = Texts.shortened(text, Texts.MAX_REASON_CHARS);
+        text = EntityStrings.shortened(text, EntityStrings.MAX_REASON_CHARS);
     }
 
     public static Problem of(Kind kind, String text) {

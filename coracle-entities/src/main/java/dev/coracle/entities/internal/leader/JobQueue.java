@@ -3,10 +3,10 @@ package dev.coracle.entities.internal.leader;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.Stored;
+import dev.coracle.entities.internal.format.RowValues;
 import dev.coracle.entities.internal.format.WorkId;
-import dev.coracle.entities.internal.work.Agenda;
-import dev.coracle.entities.internal.work.BatchDraft;
+import dev.coracle.entities.internal.work.DueTimeIndex;
+import dev.coracle.entities.internal.work.PendingBatch;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -26,14 +26,14 @@ final class JobQueue {
      */
     private static final long RECHECK_MILLIS = 60_000;
 
-    private final BatchDraft batch;
+    private final PendingBatch batch;
     boolean hasSkipped;
 
-    JobQueue(BatchDraft batch) {
+    JobQueue(PendingBatch batch) {
         this.batch = batch;
     }
 
-    Agenda indexOf(Job.Lane lane) {
+    DueTimeIndex indexOf(TimerOrMessageJob.Lane lane) {
         return switch (lane) {
             case LINES -> batch.lineIndex;
             case TIMERS -> batch.timerIndex;
@@ -44,57 +44,58 @@ final class JobQueue {
     }
 
     @Nullable
-    Job first(Job.Lane lane) {
-        if (lane == Job.Lane.INBOX) {
+    TimerOrMessageJob first(TimerOrMessageJob.Lane lane) {
+        if (lane == TimerOrMessageJob.Lane.INBOX) {
             return firstReceived();
         }
-        byte[] row = lane == Job.Lane.LINES
+        byte[] row = lane == TimerOrMessageJob.Lane.LINES
                 ? batch.lines.firstReady()
                 : indexOf(lane).firstDueRow();
         return row == null ? null : Objects.requireNonNull(at(row), "an index names a row that does not exist");
     }
 
-    void skipFirst(Job.Lane lane) {
+    void skipFirst(TimerOrMessageJob.Lane lane) {
         indexOf(lane).skipFirst();
         hasSkipped = true;
     }
 
-    private @Nullable Job firstReceived() {
+    private @Nullable TimerOrMessageJob firstReceived() {
         Listing.Item first = batch.inbox.first();
         return first == null
                 ? null
-                : Job.of(first.row(), RowKeys.numberAt(first.row(), 1), Stored.LETTER.decode(first.value()));
+                : TimerOrMessageJob.of(
+                        first.row(), RowKeys.numberAt(first.row(), 1), RowValues.LETTER.decode(first.value()));
     }
 
     @Nullable
-    Job at(byte[] row) {
+    TimerOrMessageJob at(byte[] row) {
         byte[] value = batch.rows.get(row);
         if (value == null) {
             return null;
         }
         return switch (row[0]) {
             case RowKeys.INBOX -> firstReceived();
-            case RowKeys.WAITING -> Job.of(row, RowKeys.numberOf(row), Stored.LETTER.decode(value));
+            case RowKeys.WAITING -> TimerOrMessageJob.of(row, RowKeys.numberOf(row), RowValues.LETTER.decode(value));
             case RowKeys.PARKED -> parked(row, value);
             default -> {
-                Stored.Timer timer = Stored.TIMER.decode(value);
-                yield new Job(
+                RowValues.Timer timer = RowValues.TIMER.decode(value);
+                yield new TimerOrMessageJob(
                         row, timer.id(), timer.timeMillis(), RowKeys.entityOf(row), timer.command(), null, row, null);
             }
         };
     }
 
-    Job parked(byte[] row, byte[] value) {
-        Stored.Parked work = Stored.PARKED.decode(value);
+    TimerOrMessageJob parked(byte[] row, byte[] value) {
+        RowValues.Parked work = RowValues.PARKED.decode(value);
         Letter letter = work.letter();
         byte[] command = letter != null
                 ? letter.command()
                 : Objects.requireNonNull(at(Objects.requireNonNull(work.timerRow())))
                         .command();
-        return new Job(
+        return new TimerOrMessageJob(
                 row,
                 RowKeys.numberOf(row),
-                work.retryMillis() % Stored.Parked.PAUSED_MILLIS,
+                work.retryMillis() % RowValues.Parked.PAUSED_MILLIS,
                 RowKeys.entityOf(row),
                 command,
                 letter,
@@ -102,7 +103,7 @@ final class JobQueue {
                 work);
     }
 
-    void remove(Job job) {
+    void remove(TimerOrMessageJob job) {
         byte[] timerRow = job.timerRow();
         if (timerRow != null) {
             batch.timers.remove(timerRow);
@@ -119,21 +120,21 @@ final class JobQueue {
      * Parks a failed job for a retry with exponential backoff. The job returned without a crash, so it is no longer
      * suspected.
      */
-    void park(Job job, String reason) {
-        Stored.Failures before = failuresOf(job);
+    void park(TimerOrMessageJob job, String reason) {
+        RowValues.Failures before = failuresOf(job);
         put(
                 job,
                 batch.nowMillis + Math.min(1000L << Math.min(before.attempts(), 20), MAX_BACKOFF_MILLIS),
-                new Stored.Failures(before.sinceMillis(), before.attempts() + 1, 0, reason));
+                new RowValues.Failures(before.sinceMillis(), before.attempts() + 1, 0, reason));
     }
 
     /** Parks a job as suspected of a crash, because the previous leader started it and did not finish. */
-    void parkAsSuspect(Job job) {
-        Stored.Failures before = failuresOf(job);
+    void parkAsSuspect(TimerOrMessageJob job) {
+        RowValues.Failures before = failuresOf(job);
         put(
                 job,
                 SUSPECT_MILLIS,
-                new Stored.Failures(
+                new RowValues.Failures(
                         before.sinceMillis(),
                         before.attempts() + 1,
                         before.endedLeaders() + 1,
@@ -144,32 +145,32 @@ final class JobQueue {
      * Parks a job until its command class is resumed. Paused jobs keep the order of their due times, with suspected
      * jobs first.
      */
-    void parkAsPaused(Job job, int level) {
-        if (job.lane() == Job.Lane.PAUSED) {
-            skipFirst(Job.Lane.PAUSED);
-        } else if (level < Stored.Parked.PAUSE_LEVEL) {
+    void parkAsPaused(TimerOrMessageJob job, int level) {
+        if (job.lane() == TimerOrMessageJob.Lane.PAUSED) {
+            skipFirst(TimerOrMessageJob.Lane.PAUSED);
+        } else if (level < RowValues.Parked.PAUSE_LEVEL) {
             put(job, batch.nowMillis + RECHECK_MILLIS, failuresOf(job));
         } else {
             long dueMillis = job.letter() == null || job.parked() != null ? job.dueMillis() : batch.nowMillis;
-            put(job, Stored.Parked.PAUSED_MILLIS + Math.max(0, dueMillis), failuresOf(job));
+            put(job, RowValues.Parked.PAUSED_MILLIS + Math.max(0, dueMillis), failuresOf(job));
         }
     }
 
-    private Stored.Failures failuresOf(Job job) {
-        Stored.Parked parked = job.parked();
+    private RowValues.Failures failuresOf(TimerOrMessageJob job) {
+        RowValues.Parked parked = job.parked();
         return parked != null
                 ? parked.failures()
-                : new Stored.Failures(batch.nowMillis, 0, 0, "its command class was paused when it became due");
+                : new RowValues.Failures(batch.nowMillis, 0, 0, "its command class was paused when it became due");
     }
 
-    private void put(Job job, long retryMillis, Stored.Failures failures) {
+    private void put(TimerOrMessageJob job, long retryMillis, RowValues.Failures failures) {
         WorkId id = job.workId();
-        if (job.lane() == Job.Lane.TIMERS) {
+        if (job.lane() == TimerOrMessageJob.Lane.TIMERS) {
             batch.timerIndex.remove(job.dueMillis(), job.id());
         } else if (job.parked() == null) {
             remove(job);
             id = new WorkId(job.key(), batch.nextId());
         }
-        batch.parking.put(id, new Stored.Parked(retryMillis, false, failures, job.letter(), job.timerRow()));
+        batch.parking.put(id, new RowValues.Parked(retryMillis, false, failures, job.letter(), job.timerRow()));
     }
 }

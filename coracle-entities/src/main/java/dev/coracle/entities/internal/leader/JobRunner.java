@@ -5,9 +5,9 @@ import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.Progress;
-import dev.coracle.entities.internal.rule.CommandDraft;
-import dev.coracle.entities.internal.rule.RuleRunner;
-import dev.coracle.entities.internal.work.BatchDraft;
+import dev.coracle.entities.internal.rule.CommandChangeBuffer;
+import dev.coracle.entities.internal.rule.EntityHandlerRunner;
+import dev.coracle.entities.internal.work.PendingBatch;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
  */
 record JobRunner(
         DecidingStateMachine.Turn<?, ?> turn,
-        BatchDraft batch,
+        PendingBatch batch,
         JobQueue jobs,
-        RuleRunner<?> rules,
-        Suspects suspects,
-        PausedClasses paused,
+        EntityHandlerRunner<?> rules,
+        CrashSuspectTracker suspects,
+        PausedCommandClasses paused,
         boolean isOutage) {
     /**
      * Handles the crash marker: runs the job that this leader has marked, or parks the job that an earlier leader
@@ -32,7 +32,7 @@ record JobRunner(
     boolean resolveMark() {
         Progress.Mark mark = batch.mark;
         batch.mark = null;
-        Job job = mark == null ? null : jobs.at(mark.row());
+        TimerOrMessageJob job = mark == null ? null : jobs.at(mark.row());
         if (mark == null || job == null || job.id() != mark.id() || isOrphan(job)) {
             return false;
         }
@@ -62,9 +62,10 @@ record JobRunner(
      * the same bug.
      */
     @Nullable
-    Job firstSuspect() {
-        for (Job.Lane lane : new Job.Lane[] {Job.Lane.RETRIES, Job.Lane.PAUSED}) {
-            Job job = jobs.first(lane);
+    TimerOrMessageJob firstSuspect() {
+        for (TimerOrMessageJob.Lane lane :
+                new TimerOrMessageJob.Lane[] {TimerOrMessageJob.Lane.RETRIES, TimerOrMessageJob.Lane.PAUSED}) {
+            TimerOrMessageJob job = jobs.first(lane);
             if (job != null && job.isSuspect()) {
                 if (!paused.includes(job) && !isOrphan(job)) {
                     return job;
@@ -77,15 +78,15 @@ record JobRunner(
     }
 
     /** Handles the first job of a queue, and returns true if that queue can continue in this batch. */
-    boolean step(Job.Lane lane) {
-        Job job = jobs.first(lane);
+    boolean step(TimerOrMessageJob.Lane lane) {
+        TimerOrMessageJob job = jobs.first(lane);
         if (job == null) {
             return false;
         }
         Letter letter = job.letter();
         if (isOrphan(job)) {
             jobs.remove(job);
-        } else if (lane == Job.Lane.INBOX
+        } else if (lane == TimerOrMessageJob.Lane.INBOX
                 && letter != null
                 && letter.reason() == null
                 && batch.lines.exists(job.key())) {
@@ -100,7 +101,7 @@ record JobRunner(
             return false;
         } else if (!maybeRun(job)) {
             // The inbox is never skipped, because its size is what slows down the senders.
-            if (!isOutage || lane == Job.Lane.INBOX) {
+            if (!isOutage || lane == TimerOrMessageJob.Lane.INBOX) {
                 return false;
             }
             jobs.skipFirst(lane);
@@ -112,7 +113,7 @@ record JobRunner(
      * Sets the crash marker, so that the next batch starts with this job. Does nothing if another job is already
      * marked.
      */
-    void mark(Job job) {
+    void mark(TimerOrMessageJob job) {
         if (batch.mark == null) {
             batch.mark = new Progress.Mark(
                     turn.term(),
@@ -122,16 +123,16 @@ record JobRunner(
         }
     }
 
-    private boolean isOrphan(Job job) {
+    private boolean isOrphan(TimerOrMessageJob job) {
         byte[] timerRow = job.timerRow();
         return timerRow != null && !batch.timers.hasOwner(timerRow);
     }
 
     /** Runs a job. Returns false if the job remains pending, because the shard has no capacity for its effects. */
-    private boolean maybeRun(Job job) {
-        CommandDraft draft = new CommandDraft(batch);
+    private boolean maybeRun(TimerOrMessageJob job) {
+        CommandChangeBuffer draft = new CommandChangeBuffer(batch);
         Problem problem = rules.run(
-                        new RuleRunner.Order(
+                        new EntityHandlerRunner.Order(
                                 job.key(),
                                 job.command(),
                                 null,
@@ -140,10 +141,10 @@ record JobRunner(
                                 turn::requiredApplicationVersion),
                         draft)
                 .problem();
-        if (problem == null && !Chains.maybeExtend(job, draft.outgoing(), batch)) {
-            jobs.park(job, Chains.TOO_MANY);
+        if (problem == null && !MessageFanOutLimit.maybeExtend(job, draft.outgoing(), batch)) {
+            jobs.park(job, MessageFanOutLimit.TOO_MANY);
         } else if (problem == null) {
-            if (!Room.exists(draft.outgoing(), job.letter() != null, turn)) {
+            if (!EffectCapacity.exists(draft.outgoing(), job.letter() != null, turn)) {
                 return false;
             }
             // Remove the job first, because a timer may schedule another timer with the same name.
@@ -157,7 +158,7 @@ record JobRunner(
         return true;
     }
 
-    private boolean maybeRefuse(Job job, Problem reason) {
+    private boolean maybeRefuse(TimerOrMessageJob job, Problem reason) {
         Optional<Batch.Send> refund =
                 Optional.ofNullable(job.letter()).flatMap(letter -> rules.refundOf(letter, reason));
         if (refund.isPresent() && turn.roomBytes() == 0) {

@@ -6,12 +6,12 @@ import dev.coracle.effects.RecordingEffects;
 import dev.coracle.effects.Returned;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.EntityType;
-import dev.coracle.entities.internal.client.Router;
+import dev.coracle.entities.internal.client.EntityShardRouter;
 import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Problem;
-import dev.coracle.entities.internal.shard.MapShard;
+import dev.coracle.entities.internal.shard.InMemoryShard;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -50,13 +50,13 @@ public final class LocalShards {
         }
     }
 
-    public Router router(String type) {
+    public EntityShardRouter router(String type) {
         LocalShard shard = shards.get(type);
         if (shard == null) {
             throw new IllegalArgumentException(
                     "type: \"" + type + "\" is none of " + shards.keySet() + "; pass it to TestEntities.of");
         }
-        return Router.toOne(shard);
+        return EntityShardRouter.toOne(shard);
     }
 
     public <T> List<T> events(Topic<T> topic) {
@@ -111,14 +111,14 @@ public final class LocalShards {
                 + " rounds in which no time has passed");
     }
 
-    private final class LocalShard implements Router.Shard {
-        private final MapShard machine;
+    private final class LocalShard implements EntityShardRouter.Shard {
+        private final InMemoryShard machine;
         private final Queue<LocalTurn.LocalCall> calls = new ArrayDeque<>();
         private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
         private Instant wakeAt = Instant.MAX;
 
         LocalShard(EntityType<?> type) {
-            machine = new MapShard(type, type.name() + "/0");
+            machine = new InMemoryShard(type, type.name() + "/0");
         }
 
         @Override

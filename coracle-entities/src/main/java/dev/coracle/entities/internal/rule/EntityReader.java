@@ -3,26 +3,26 @@ package dev.coracle.entities.internal.rule;
 import dev.coracle.entities.EntityView;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.Table;
+import dev.coracle.entities.internal.format.EntityStrings;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.Stored;
-import dev.coracle.entities.internal.format.Texts;
+import dev.coracle.entities.internal.format.RowValues;
 import dev.coracle.entities.internal.rows.RowSource;
-import dev.coracle.entities.internal.schema.Schema;
+import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.TableSchema;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link EntityView}. It reads and decodes the entity's state lazily. */
 class EntityReader<S> implements EntityView<S> {
-    final Schema<S> schema;
-    final RuleScope scope;
+    final EntitySchema<S> schema;
+    final HandlerExecutionScope scope;
     private final RowSource rows;
     private final String key;
 
     private boolean loaded;
-    private Stored.@Nullable State stored;
+    private RowValues.@Nullable State stored;
 
-    EntityReader(Schema<S> schema, String key, RuleScope scope, RowSource rows) {
+    EntityReader(EntitySchema<S> schema, String key, HandlerExecutionScope scope, RowSource rows) {
         this.schema = schema;
         this.key = key;
         this.scope = scope;
@@ -38,7 +38,7 @@ class EntityReader<S> implements EntityView<S> {
     public final boolean exists() {
         scope.requireInside();
         if (!loaded) {
-            setStored(rows.get(RowKeys.state(key), Stored.STATE));
+            setStored(rows.get(RowKeys.state(key), RowValues.STATE));
         }
         return stored != null;
     }
@@ -63,14 +63,14 @@ class EntityReader<S> implements EntityView<S> {
         });
     }
 
-    final Stored.State existing() {
+    final RowValues.State existing() {
         if (!exists()) {
-            throw new Refusal(Refusal.NOT_FOUND, Texts.quoted(key) + " does not exist in " + schema.name());
+            throw new Refusal(Refusal.NOT_FOUND, EntityStrings.quoted(key) + " does not exist in " + schema.name());
         }
         return Objects.requireNonNull(stored);
     }
 
-    final void setStored(Stored.@Nullable State value) {
+    final void setStored(RowValues.@Nullable State value) {
         stored = value;
         loaded = true;
     }

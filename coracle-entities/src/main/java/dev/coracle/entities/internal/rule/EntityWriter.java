@@ -7,28 +7,28 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.Table;
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.EntityStrings;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.Stored;
-import dev.coracle.entities.internal.format.Texts;
-import dev.coracle.entities.internal.schema.Schema;
-import dev.coracle.entities.internal.schema.Values;
+import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.EntityValueCodec;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Implements {@link Entity} for one command, and records the command's changes in a {@link CommandDraft}. */
+/** Implements {@link Entity} for one command, and records the command's changes in a {@link CommandChangeBuffer}. */
 final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     /** The latest due time of a timer. Later times are capped, to avoid overflow. */
     private static final Instant LATEST = Instant.ofEpochMilli(Long.MAX_VALUE / 2);
 
     private final String ownShards;
-    private final RuleRunner.Order order;
-    private final CommandDraft draft;
+    private final EntityHandlerRunner.Order order;
+    private final CommandChangeBuffer draft;
 
-    EntityWriter(Schema<S> schema, String ownShards, RuleRunner.Order order, CommandDraft draft) {
+    EntityWriter(EntitySchema<S> schema, String ownShards, EntityHandlerRunner.Order order, CommandChangeBuffer draft) {
         super(schema, order.key(), draft.scope, draft.rows);
         this.ownShards = ownShards;
         this.order = order;
@@ -38,7 +38,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     @Override
     public void create(S state) {
         if (exists()) {
-            throw new Refusal(Refusal.EXISTS, Texts.quoted(key()) + " exists already in " + schema.name());
+            throw new Refusal(Refusal.EXISTS, EntityStrings.quoted(key()) + " exists already in " + schema.name());
         }
         set(state);
     }
@@ -46,8 +46,8 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     @Override
     public void set(S state) {
         byte[] value = schema.states().encodeReadable(Objects.requireNonNull(state, "state"));
-        Stored.State next = new Stored.State(exists() ? existing().incarnation() : draft.batch.nextId(), value);
-        draft.add(new Batch.Write(RowKeys.state(key()), Stored.STATE.encode(next)));
+        RowValues.State next = new RowValues.State(exists() ? existing().incarnation() : draft.batch.nextId(), value);
+        draft.add(new Batch.Write(RowKeys.state(key()), RowValues.STATE.encode(next)));
         setStored(next);
     }
 
@@ -80,7 +80,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
         scope.requireInside();
         // Copy the bytes, because the application's codec may reuse its array.
         byte[] bytes = topic.codec().encode(event).clone();
-        draft.add(new Batch.Emit(topic.name(), Values.requireReadable("event", topic.codec(), bytes)));
+        draft.add(new Batch.Emit(topic.name(), EntityValueCodec.requireReadable("event", topic.codec(), bytes)));
     }
 
     @Override
@@ -101,7 +101,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     }
 
     private byte[] timerRow(String name) {
-        Texts.checkKey("the name of a timer", name, 1);
+        EntityStrings.checkKey("the name of a timer", name, 1);
         return RowKeys.with(RowKeys.timers(key(), existing().incarnation()), name);
     }
 
@@ -120,7 +120,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
         boolean isOwnType = type.name().equals(schema.name());
         Letter letter = new Letter(
                 to,
-                Schema.of(type).requests().encodeReadable(command),
+                EntitySchema.of(type).requests().encodeReadable(command),
                 key(),
                 schema.name(),
                 isOwnType ? "" : ownShards,

@@ -3,10 +3,10 @@ package dev.coracle.entities.internal.rule;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.Table;
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.EntityStrings;
 import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.Texts;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.TableSchema;
 import java.util.Arrays;
@@ -22,7 +22,12 @@ class TableRange<K, V> implements Table.View<K, V> {
      * @param check throws if the table may no longer be used
      */
     record Place<K, V>(
-            TableSchema<K, V> table, byte[] prefix, String entity, RowSource rows, RuleScope scope, Runnable check) {}
+            TableSchema<K, V> table,
+            byte[] prefix,
+            String entity,
+            RowSource rows,
+            HandlerExecutionScope scope,
+            Runnable check) {}
 
     /** A whole table that can also be modified. */
     static final class Writable<K, V> extends TableRange<K, V> implements Table.Rows<K, V> {
@@ -112,13 +117,15 @@ class TableRange<K, V> implements Table.View<K, V> {
 
     private Page<K, V> read(int limit, boolean descending) {
         place.check.run();
-        Texts.checkLimit(limit);
-        Listing found = place.rows.list(from, end, descending, limit, RuleRunner.MAX_READ_BYTES, (key, value) -> value);
+        EntityStrings.checkLimit(limit);
+        Listing found = place.rows.list(
+                from, end, descending, limit, EntityHandlerRunner.MAX_READ_BYTES, (key, value) -> value);
         if (found.hasMore() && found.items().size() < limit) {
             throw place.scope.fail(
                     Problem.Kind.TOO_LARGE,
-                    "limit: " + limit + " rows of \"" + place.table + "\" must not exceed " + RuleRunner.MAX_READ_BYTES
-                            + " bytes, which " + found.items().size() + " have; read fewer at once");
+                    "limit: " + limit + " rows of \"" + place.table + "\" must not exceed "
+                            + EntityHandlerRunner.MAX_READ_BYTES + " bytes, which "
+                            + found.items().size() + " have; read fewer at once");
         }
         return new Page<>(
                 found.items().stream()

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /** The command and query classes of an entity type, each with the codec of its result. */
 public final class RequestTypes {
     private final Class<?> root;
-    private final Values<Object> requests;
-    private final Map<Class<?>, Values<?>> results = new HashMap<>();
+    private final EntityValueCodec<Object> requests;
+    private final Map<Class<?>, EntityValueCodec<?>> results = new HashMap<>();
 
     RequestTypes(Class<?> root, Class<?> state) {
         if (!root.isInterface() || !root.isSealed()) {
@@ -24,7 +24,7 @@ public final class RequestTypes {
                     + " must be a sealed interface that permits the commands and queries");
         }
         this.root = root;
-        requests = new Values<>("request", root);
+        requests = new EntityValueCodec<>("request", root);
         add(root, state);
     }
 
@@ -42,7 +42,7 @@ public final class RequestTypes {
             throw new IllegalArgumentException("requests: " + request.getTypeName() + " must implement either Command<"
                     + name + ", RESULT> or Query<" + name + ", RESULT>");
         }
-        results.put(request, new Values<>("result of " + request.getSimpleName(), arguments.get(1)));
+        results.put(request, new EntityValueCodec<>("result of " + request.getSimpleName(), arguments.get(1)));
     }
 
     /**
@@ -90,7 +90,7 @@ public final class RequestTypes {
                 .toList();
     }
 
-    public Values<Object> values() {
+    public EntityValueCodec<Object> values() {
         return requests;
     }
 
@@ -110,9 +110,9 @@ public final class RequestTypes {
     }
 
     @SuppressWarnings("unchecked") // The request's class has declared R.
-    public <R extends @Nullable Object> Values<R> resultOf(Object request) {
+    public <R extends @Nullable Object> EntityValueCodec<R> resultOf(Object request) {
         requireListed(request);
-        return (Values<R>) Objects.requireNonNull(
+        return (EntityValueCodec<R>) Objects.requireNonNull(
                 results.get(request instanceof Enum<?> constant ? constant.getDeclaringClass() : request.getClass()));
     }
 
@@ -123,7 +123,7 @@ public final class RequestTypes {
         }
     }
 
-    Stream<Values<?>> shapes() {
+    Stream<EntityValueCodec<?>> shapes() {
         return Stream.concat(Stream.of(requests), results.values().stream());
     }
 }

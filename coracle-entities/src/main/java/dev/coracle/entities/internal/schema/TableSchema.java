@@ -1,8 +1,8 @@
 package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.Table;
+import dev.coracle.entities.internal.format.EntityStrings;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.Texts;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -11,17 +11,17 @@ public final class TableSchema<K, V> implements Table<K, V> {
     private final String name;
     private final Class<K> keyClass;
     private final Class<V> valueClass;
-    private final Values<V> values;
+    private final EntityValueCodec<V> values;
 
     public TableSchema(String name, Class<K> keyClass, Class<V> valueClass) {
-        this.name = Texts.name("table", name);
+        this.name = EntityStrings.name("table", name);
         if (!keyClass.equals(Long.class) && !keyClass.equals(String.class)) {
             throw new IllegalArgumentException(
                     "keys: " + keyClass.getTypeName() + " of the table \"" + name + "\" must be Long or String");
         }
         this.keyClass = keyClass;
         this.valueClass = valueClass;
-        values = new Values<>("row of " + name, valueClass);
+        values = new EntityValueCodec<>("row of " + name, valueClass);
     }
 
     @Override
@@ -29,19 +29,19 @@ public final class TableSchema<K, V> implements Table<K, V> {
         return name;
     }
 
-    public Values<V> values() {
+    public EntityValueCodec<V> values() {
         return values;
     }
 
-    Stream<Values<?>> shapes() {
-        return Stream.of(values, new Values<K>("key of " + name, keyClass));
+    Stream<EntityValueCodec<?>> shapes() {
+        return Stream.of(values, new EntityValueCodec<K>("key of " + name, keyClass));
     }
 
     public byte[] rowOf(byte[] prefix, K key) {
         if (key instanceof Long number) {
             return RowKeys.with(prefix, number);
         }
-        Texts.checkKey("the key of a row", (String) key, 0);
+        EntityStrings.checkKey("the key of a row", (String) key, 0);
         return RowKeys.with(prefix, (String) key);
     }
 

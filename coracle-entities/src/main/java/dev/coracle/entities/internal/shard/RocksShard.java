@@ -3,9 +3,9 @@ package dev.coracle.entities.internal.shard;
 import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Input;
-import dev.coracle.entities.internal.leader.Neighbours;
+import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
 import dev.coracle.entities.internal.rows.RowStore;
-import dev.coracle.entities.internal.schema.Schema;
+import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.node.StorageException;
 import dev.coracle.rocksdb.RocksDbStateMachine;
 import java.io.IOException;
@@ -18,11 +18,11 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.TablePropertiesCollectorFactory;
 
 /** An entity shard that stores its rows in RocksDB. */
-final class RocksShard extends RocksDbStateMachine<Input, Answer> implements ShardMachine {
+final class RocksShard extends RocksDbStateMachine<Input, Answer> implements ShardStateMachine {
     private final ShardState state;
     private final RangeScanner scanner = new RangeScanner();
 
-    RocksShard(Schema<?> schema, String group, Neighbours neighbours) {
+    RocksShard(EntitySchema<?> schema, String group, PoisonJobCoordinator neighbours) {
         state = new ShardState(schema, group, new DiskRows(), neighbours);
     }
 

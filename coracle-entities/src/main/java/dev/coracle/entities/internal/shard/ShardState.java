@@ -6,18 +6,18 @@ import dev.coracle.effects.Effects;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Head;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.Stored;
-import dev.coracle.entities.internal.leader.Batcher;
-import dev.coracle.entities.internal.leader.Neighbours;
-import dev.coracle.entities.internal.leader.Queries;
+import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.ShardMetadata;
+import dev.coracle.entities.internal.leader.EntityQueryHandler;
+import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
+import dev.coracle.entities.internal.leader.ShardBatchBuilder;
 import dev.coracle.entities.internal.rows.RowStore;
-import dev.coracle.entities.internal.rule.RuleRunner;
-import dev.coracle.entities.internal.schema.Schema;
+import dev.coracle.entities.internal.rule.EntityHandlerRunner;
+import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.raft.Check;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,29 +34,29 @@ public final class ShardState {
     /** A pass-through codec, since the events and messages in a batch are already encoded. */
     private static final Codec<byte[]> ENCODED = Codec.of(bytes -> bytes, byte[]::clone);
 
-    final Batcher batcher;
-    final Queries queries;
+    final ShardBatchBuilder batcher;
+    final EntityQueryHandler queries;
     private final RowStore rows;
     private final Consumer<Progress> tellNeighbours;
 
     /** A cached copy of the shard's metadata row. */
-    private volatile Head head = Head.NONE;
+    private volatile ShardMetadata head = ShardMetadata.NONE;
 
-    ShardState(Schema<?> schema, String group, RowStore rows, Neighbours neighbours) {
+    ShardState(EntitySchema<?> schema, String group, RowStore rows, PoisonJobCoordinator neighbours) {
         this.rows = rows;
         tellNeighbours = progress -> neighbours.note(group, progress);
-        RuleRunner<?> rules = new RuleRunner<>(schema, group);
-        batcher = new Batcher(schema, group, rules, rows, neighbours);
-        queries = new Queries(schema.states(), rules, rows);
+        EntityHandlerRunner<?> rules = new EntityHandlerRunner<>(schema, group);
+        batcher = new ShardBatchBuilder(schema, group, rules, rows, neighbours);
+        queries = new EntityQueryHandler(schema.states(), rules, rows);
     }
 
-    public Head head() {
+    public ShardMetadata head() {
         return head;
     }
 
     /** Reloads the metadata after the rows have been opened or replaced. */
     void load() {
-        head = Objects.requireNonNullElse(rows.get(RowKeys.head(), Head.CODEC), Head.NONE);
+        head = Objects.requireNonNullElse(rows.get(RowKeys.head(), ShardMetadata.CODEC), ShardMetadata.NONE);
         tellNeighbours.accept(head.progress());
     }
 
@@ -68,10 +68,10 @@ public final class ShardState {
         long index = effects.entry().index();
         Check.that(index > Math.max(head.basis(), head.receivedIndex()), "entry %d is not newer than the rows", index);
         if (input instanceof Letter letter) {
-            byte[] value = Stored.LETTER.encode(letter);
+            byte[] value = RowValues.LETTER.encode(letter);
             write(
                     List.of(new Batch.Write(RowKeys.inbox(index), value)),
-                    new Head(
+                    new ShardMetadata(
                             head.basis(),
                             index,
                             head.receivedBytes() + value.length,
@@ -97,7 +97,8 @@ public final class ShardState {
         }
         write(
                 batch.writes(),
-                new Head(index, head.receivedIndex(), head.receivedBytes(), batch.progress(), head.received()));
+                new ShardMetadata(
+                        index, head.receivedIndex(), head.receivedBytes(), batch.progress(), head.received()));
         tellNeighbours.accept(batch.progress());
         Map<String, Topic<byte[]>> topics = new HashMap<>();
         for (Batch.Emit emit : batch.events()) {
@@ -110,9 +111,9 @@ public final class ShardState {
         }
     }
 
-    private void write(List<Batch.Write> writes, Head next) {
+    private void write(List<Batch.Write> writes, ShardMetadata next) {
         List<Batch.Write> all = new ArrayList<>(writes.size() + 1);
-        all.add(new Batch.Write(RowKeys.head(), Head.CODEC.encode(next)));
+        all.add(new Batch.Write(RowKeys.head(), ShardMetadata.CODEC.encode(next)));
         all.addAll(writes);
         rows.write(all);
         head = next;

@@ -6,10 +6,10 @@ import dev.coracle.entities.Command;
 import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.leader.Neighbours;
-import dev.coracle.entities.internal.rows.MapRows;
+import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
+import dev.coracle.entities.internal.rows.InMemoryRowStore;
 import dev.coracle.entities.internal.rows.RowStore;
-import dev.coracle.entities.internal.schema.Schema;
+import dev.coracle.entities.internal.schema.EntitySchema;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,8 +45,8 @@ class DeletedRowsTest {
     @TempDir
     Path directory;
 
-    private final RocksShard shard =
-            new RocksShard(Schema.of(EntityType.of("rows", String.class, Request.class)), "rows/0", new Neighbours());
+    private final RocksShard shard = new RocksShard(
+            EntitySchema.of(EntityType.of("rows", String.class, Request.class)), "rows/0", new PoisonJobCoordinator());
     private final RowStore rows = (RowStore) shard.state().queries.applied();
 
     /** Gives access to this thread's counters, which all databases share. */
@@ -148,7 +148,7 @@ class DeletedRowsTest {
         long seed = Long.getLong("coracle.seed", System.nanoTime());
         System.out.println("seed " + seed);
         SplittableRandom random = new SplittableRandom(seed);
-        MapRows model = new MapRows();
+        InMemoryRowStore model = new InMemoryRowStore();
         for (int round = 0; round < 300; round++) {
             long start = random.nextInt(5_000);
             boolean put = random.nextInt(3) == 0;

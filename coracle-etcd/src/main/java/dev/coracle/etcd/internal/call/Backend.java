@@ -10,18 +10,18 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreCapacity;
-import dev.coracle.store.internal.client.Failures;
-import dev.coracle.store.internal.client.RemoteCluster;
-import dev.coracle.store.internal.client.Requests;
+import dev.coracle.store.internal.client.RemoteStoreConnection;
+import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreRequestSender;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.member.ChangeFeed;
-import dev.coracle.store.internal.member.HostedCluster;
-import dev.coracle.store.internal.member.StoreMachine;
+import dev.coracle.store.internal.member.HostedStoreConnection;
 import dev.coracle.store.internal.member.StoreMember;
+import dev.coracle.store.internal.member.StoreStateMachine;
 import dev.coracle.store.internal.model.LeaseState;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -35,8 +35,8 @@ import java.util.function.Supplier;
 public final class Backend {
     private final Raft<?, ?, ?> raft;
     private final StoreMember member;
-    private final StoreMachine machine;
-    private final Requests requests;
+    private final StoreStateMachine machine;
+    private final StoreRequestSender requests;
     private final Executor readers;
     private final CompletableFuture<?> ended;
     private volatile boolean closing;
@@ -49,11 +49,11 @@ public final class Backend {
      * @throws IllegalStateException if the store is on a host whose replica is not running
      */
     public Backend(Store store, Executor readers) {
-        if (!(store instanceof DefaultStore own) || own.cluster() instanceof RemoteCluster) {
+        if (!(store instanceof DefaultStore own) || own.cluster() instanceof RemoteStoreConnection) {
             throw new IllegalArgumentException(
                     "store: it must have a member in this process; use Store.start, not Store.connect");
         }
-        if (own.cluster() instanceof HostedCluster hosted) {
+        if (own.cluster() instanceof HostedStoreConnection hosted) {
             member = hosted.local()
                     .orElseThrow(() -> new IllegalStateException(
                             "store: this host's replica must run, but has not started yet or has stopped; wait for"
@@ -80,7 +80,7 @@ public final class Backend {
         return ended;
     }
 
-    public Requests requests() {
+    public StoreRequestSender requests() {
         return requests;
     }
 
@@ -107,7 +107,7 @@ public final class Backend {
     }
 
     /** Returns the state that this member has applied so far, even while the store is starting. */
-    public State localState() {
+    public StoreState localState() {
         return machine.state();
     }
 
@@ -115,12 +115,12 @@ public final class Backend {
      * Returns this member's state once the store has started. The state includes every event that has been sent to a
      * watch.
      */
-    public CompletableFuture<State> startedState() {
+    public CompletableFuture<StoreState> startedState() {
         return machine.isReady() ? CompletableFuture.completedFuture(feed().state()) : latestState();
     }
 
     /** Returns a state that includes all writes acknowledged before this call. */
-    public CompletableFuture<State> latestState() {
+    public CompletableFuture<StoreState> latestState() {
         return machine.isReady()
                 ? raft.read(Consistency.LINEARIZABLE, unused -> machine.state(), requests.timeout())
                 : requests.ask(new Request.Status()).thenApply(unused -> machine.state());
@@ -173,9 +173,9 @@ public final class Backend {
     }
 
     private static boolean isOverload(Throwable failure) {
-        return Failures.cause(failure) instanceof RaftException raft
+        return StoreFailures.cause(failure) instanceof RaftException raft
                 && raft.kind() == RaftException.Kind.OVERLOADED
-                && !Failures.isUnknown(raft);
+                && !StoreFailures.isUnknown(raft);
     }
 
     /** Retries an idempotent request after transient failures, until the request timeout. */

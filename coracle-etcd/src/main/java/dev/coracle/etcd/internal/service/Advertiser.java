@@ -3,7 +3,7 @@ package dev.coracle.etcd.internal.service;
 import dev.coracle.Member;
 import dev.coracle.etcd.internal.call.Backend;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 import java.net.URI;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +40,7 @@ public final class Advertiser {
         }
     }
 
-    List<String> urlsOf(Member member, State state) {
+    List<String> urlsOf(Member member, StoreState state) {
         if (member.id() == backend.raft().id()) {
             return urls;
         }

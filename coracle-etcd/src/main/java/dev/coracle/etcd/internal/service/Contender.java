@@ -10,12 +10,12 @@ import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.client.Failures;
-import dev.coracle.store.internal.client.Requests;
-import dev.coracle.store.internal.model.Names;
+import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreRequestSender;
+import dev.coracle.store.internal.model.KeyNames;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -166,7 +166,7 @@ final class Contender {
             return;
         }
         Parsers.LeaderKey place = own.place();
-        State state = backend.feed().state();
+        StoreState state = backend.feed().state();
         if (state.revision() < own.revision()) {
             // This member has not applied the write yet, so a missing key does not mean that it was deleted.
             waitFor(own, state, List.of(Span.all()));
@@ -185,7 +185,7 @@ final class Contender {
         }
     }
 
-    private void waitFor(Enqueued own, State seen, List<Span> spans) {
+    private void waitFor(Enqueued own, StoreState seen, List<Span> spans) {
         Runnable wake = () -> {
             // Both waits may end in the same revision. Ignore the second wake-up if the first did not start a new wait.
             if (!waits.isEmpty()) {
@@ -208,13 +208,13 @@ final class Contender {
         waits.clear();
     }
 
-    private static boolean hasKey(State state, Parsers.LeaderKey place) {
+    private static boolean hasKey(StoreState state, Parsers.LeaderKey place) {
         KeyValue entry = state.keys().get(place.key());
         return entry != null && entry.createRevision() == place.createRevision();
     }
 
     /** Completes the call for a key that has no predecessor: it wins if the key still exists, and fails otherwise. */
-    private void decide(Parsers.LeaderKey place, State state) {
+    private void decide(Parsers.LeaderKey place, StoreState state) {
         if (!hasKey(state, place)) {
             won.completeExceptionally(Errors.SESSION_EXPIRED.asRuntimeException());
         } else if (!won.isDone()) {
@@ -246,7 +246,7 @@ final class Contender {
     private void withdraw(Enqueued own) {
         CompletableFuture<Reply> removed =
                 writes.run(request.name(), () -> backend.once(new Request.Write(removal(own))));
-        Requests requests = backend.requests();
+        StoreRequestSender requests = backend.requests();
         requests.scheduler()
                 .whenDone(
                         removed,
@@ -254,8 +254,8 @@ final class Contender {
                             if (failure != null && !requests.maybeRetry(failure, () -> withdraw(own))) {
                                 LOG.warn(
                                         "the key {} of a canceled wait may stay until its lease ends: {}",
-                                        Names.quote(own.place().key()),
-                                        Failures.cause(failure).getMessage());
+                                        KeyNames.quote(own.place().key()),
+                                        StoreFailures.cause(failure).getMessage());
                             }
                         },
                         thrown -> withdraw(own));

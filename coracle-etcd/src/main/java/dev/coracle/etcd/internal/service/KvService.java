@@ -10,11 +10,11 @@ import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.model.Reader;
+import dev.coracle.store.internal.model.ReadEvaluator;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.State;
-import dev.coracle.store.internal.model.Validation;
+import dev.coracle.store.internal.model.StoreRequestValidator;
+import dev.coracle.store.internal.model.StoreState;
 import dev.coracle.store.internal.wire.Wire;
 import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
@@ -61,7 +61,7 @@ public final class KvService {
 
     private CompletableFuture<Response> run(KvRequest request, Call call, Function<Result.Txn, Response> responder) {
         Op.Txn txn = request.txn();
-        if (Validation.mayWrite(txn)) {
+        if (StoreRequestValidator.mayWrite(txn)) {
             Request.Write write = new Request.Write(txn);
             return (mayReturnMany(txn) ? backend.propose(write) : backend.once(write))
                     .thenApplyAsync(reply -> responder.apply(((Reply.Ran) reply).result()), call);
@@ -71,11 +71,11 @@ public final class KvService {
         if (txn.equals(PROBE)) {
             call.connection().beginProbe();
         }
-        Function<State, Response> read = state -> {
+        Function<StoreState, Response> read = state -> {
             if (!call.isOpen()) {
                 throw Status.CANCELLED.asRuntimeException();
             }
-            return responder.apply(Reader.local(maxReadBytes).read(state, txn));
+            return responder.apply(ReadEvaluator.local(maxReadBytes).read(state, txn));
         };
         return (request.serializable() ? backend.startedState() : backend.latestState())
                 .thenCompose(state -> CompletableFuture.supplyAsync(
@@ -101,7 +101,7 @@ public final class KvService {
      * Checks whether a read is short enough not to queue behind long reads. An example is a client-side mutex reading
      * its lock's queue.
      */
-    private static boolean isShort(Op.Txn txn, State state) {
+    private static boolean isShort(Op.Txn txn, StoreState state) {
         return txn.conditions().isEmpty()
                 && txn.success().size() == 1
                 && txn.success().get(0) instanceof Op.Get get

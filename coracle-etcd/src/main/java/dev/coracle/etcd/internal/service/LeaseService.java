@@ -7,10 +7,10 @@ import dev.coracle.etcd.internal.wire.Parsers;
 import dev.coracle.etcd.internal.wire.Response;
 import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.client.Failures;
+import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -73,7 +73,7 @@ public final class LeaseService {
     /** Turns the refusal of an unknown lease into a response with a TTL, and passes other failures on. */
     static Function<Throwable, Response> ifUnknown(Backend backend, long id, long ttlSeconds) {
         return failure -> {
-            if (!Failures.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {
+            if (!StoreFailures.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {
                 throw new CompletionException(failure);
             }
             return backend.header().with(Responses.lease(id, ttlSeconds));
@@ -89,7 +89,7 @@ public final class LeaseService {
     }
 
     /** Returns the lease IDs sorted by remaining time, as etcd does. */
-    private List<Long> byRemainingTime(State state) {
+    private List<Long> byRemainingTime(StoreState state) {
         // Compute each remaining time once, so that the order does not change during the sort.
         return state.leases().values().stream()
                 .map(lease -> Map.entry(lease.id(), backend.remaining(lease)))

@@ -9,8 +9,8 @@ import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.model.History;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.RevisionHistory;
+import dev.coracle.store.internal.model.StoreState;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +54,7 @@ final class ObserveStream implements StreamHandler {
         if (queue == null || !call.isReady() || (cursor != null && cursor.isWaiting())) {
             return;
         }
-        State state = backend.feed().state();
+        StoreState state = backend.feed().state();
         Cursor.Page page = cursor == null ? null : cursor.read(state);
         if (cursor != null && page != null) {
             follow(cursor, page);
@@ -90,7 +90,7 @@ final class ObserveStream implements StreamHandler {
      * Reports the leader at a revision if it has changed. Returns false if the report must wait until the call is
      * ready.
      */
-    private boolean maybeReport(Span span, History history, long revision) {
+    private boolean maybeReport(Span span, RevisionHistory history, long revision) {
         KeyValue first = backend.feed().queues().first(history, revision, span);
         boolean reported = first == null
                 || first.equals(leader)

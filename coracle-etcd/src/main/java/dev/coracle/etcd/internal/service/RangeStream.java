@@ -11,9 +11,9 @@ import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
-import dev.coracle.store.internal.model.Reader;
+import dev.coracle.store.internal.model.ReadEvaluator;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 import dev.coracle.store.internal.wire.Wire;
 import io.grpc.Status;
 import java.util.List;
@@ -97,13 +97,13 @@ final class RangeStream implements StreamHandler {
         }
     }
 
-    private void maybeSendChunk(State state) {
+    private void maybeSendChunk(StoreState state) {
         Op.Get get = rest;
         if (get == null || !call.isReady()) {
             return;
         }
-        Result.Get page =
-                (Result.Get) Reader.paged().read(state, Op.all(get)).results().get(0);
+        Result.Get page = (Result.Get)
+                ReadEvaluator.paged().read(state, Op.all(get)).results().get(0);
         List<KeyValue> entries = page.entries();
         if (!page.more() || entries.size() == get.limit()) {
             Result.Get last = new Result.Get(headerRevision, entries, sentEntries + page.count(), page.more());

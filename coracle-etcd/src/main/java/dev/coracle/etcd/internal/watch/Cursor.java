@@ -5,9 +5,9 @@ import dev.coracle.store.KeyValue;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.member.ChangeFeed;
 import dev.coracle.store.internal.model.EventScan;
-import dev.coracle.store.internal.model.History;
-import dev.coracle.store.internal.model.Reader;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.ReadEvaluator;
+import dev.coracle.store.internal.model.RevisionHistory;
+import dev.coracle.store.internal.model.StoreState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -31,7 +31,7 @@ public final class Cursor {
      *     events outside the range
      * @param next the revision after the page
      */
-    public record Page(List<List<Event>> revisions, History history, long next) {}
+    public record Page(List<List<Event>> revisions, RevisionHistory history, long next) {}
 
     private final ChangeFeed feed;
     private final Span span;
@@ -56,7 +56,7 @@ public final class Cursor {
      * @param now the store's state when the cursor is created
      * @param onWake runs on the event loop when a wait has ended
      */
-    public Cursor(ChangeFeed feed, Span span, long start, State now, Executor loop, Runnable onWake) {
+    public Cursor(ChangeFeed feed, Span span, long start, StoreState now, Executor loop, Runnable onWake) {
         this.feed = feed;
         this.span = span;
         this.loop = loop;
@@ -73,7 +73,7 @@ public final class Cursor {
      * Checks whether this cursor has read all its events up to a state. The state must have been taken from the feed
      * before this call.
      */
-    boolean hasReached(State state) {
+    boolean hasReached(StoreState state) {
         return isWaiting() || position() > state.revision();
     }
 
@@ -89,9 +89,9 @@ public final class Cursor {
      * Reads the next page up to the given state, without advancing the cursor. Returns null if the history no longer
      * has the next revision.
      */
-    public @Nullable Page read(State newest) {
+    public @Nullable Page read(StoreState newest) {
         next = position();
-        History history = feed.stateFor(next, floor, newest).history();
+        RevisionHistory history = feed.stateFor(next, floor, newest).history();
         if (next < history.oldest()) {
             return null;
         }
@@ -124,7 +124,7 @@ public final class Cursor {
     /** Returns an upper bound for an event's size in a response. */
     static long bytesOf(Event event) {
         KeyValue previous = event.previous();
-        return Reader.replyBytes(event.entry()) + (previous == null ? 0 : Reader.replyBytes(previous));
+        return ReadEvaluator.replyBytes(event.entry()) + (previous == null ? 0 : ReadEvaluator.replyBytes(previous));
     }
 
     /**

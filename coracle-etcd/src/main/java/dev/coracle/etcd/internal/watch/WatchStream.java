@@ -10,7 +10,7 @@ import dev.coracle.etcd.internal.wire.Body;
 import dev.coracle.etcd.internal.wire.Parsers;
 import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.etcd.internal.wire.WatchRequest;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -92,7 +92,7 @@ public final class WatchStream implements StreamHandler {
 
     private void notifyIdleWatchers() {
         if (!fragmenting && flush()) {
-            State state = backend.feed().state();
+            StoreState state = backend.feed().state();
             for (Watcher watcher : watchers.values()) {
                 if (watcher.endPeriod(state)) {
                     add(state, Responses.events(watcher.id, List.of(), false));
@@ -115,7 +115,7 @@ public final class WatchStream implements StreamHandler {
      */
     private void pass() {
         passScheduled = false;
-        State state = backend.feed().state();
+        StoreState state = backend.feed().state();
         for (int pages = Math.min(due.size(), PAGES_PER_PASS); pages > 0 && flush(); pages--) {
             advance(due.iterator().next(), state);
         }
@@ -145,11 +145,11 @@ public final class WatchStream implements StreamHandler {
         return false;
     }
 
-    private void add(State state, Body body) {
+    private void add(StoreState state, Body body) {
         outbox.addLast(new Notice(state.revision(), body));
     }
 
-    private void advance(Watcher watcher, State state) {
+    private void advance(Watcher watcher, StoreState state) {
         Watcher.Next next = watcher.peek(state, maxResponseBytes);
         if (next instanceof Watcher.End end) {
             remove(watcher);
@@ -166,13 +166,13 @@ public final class WatchStream implements StreamHandler {
         }
     }
 
-    private boolean maybeSend(Watcher watcher, Watcher.Batch batch, State state) {
+    private boolean maybeSend(Watcher watcher, Watcher.Batch batch, StoreState state) {
         return batch.events().isEmpty()
                 || call.maybeSend(backend.header(state.revision())
                         .with(Responses.events(watcher.id, batch.events(), batch.isContinued())));
     }
 
-    private void serve(WatchRequest taken, State state) {
+    private void serve(WatchRequest taken, StoreState state) {
         if (taken instanceof WatchRequest.Create create) {
             add(state, create(create, state));
         } else if (taken instanceof WatchRequest.Cancel cancel) {
@@ -186,7 +186,7 @@ public final class WatchStream implements StreamHandler {
         }
     }
 
-    private Body create(WatchRequest.Create options, State state) {
+    private Body create(WatchRequest.Create options, StoreState state) {
         if (options.start() < 0) {
             return Responses.watchRefused(String.valueOf(Errors.COMPACTED.getDescription()));
         } else if (options.span().isEmpty()) {
@@ -234,7 +234,7 @@ public final class WatchStream implements StreamHandler {
         places.release(Watcher.weightOf(watcher.cursor.span()));
     }
 
-    private void maybeReportProgress(State state) {
+    private void maybeReportProgress(StoreState state) {
         if (watchers.values().stream().anyMatch(watcher -> watcher.startsAfter(state.revision() + 1))) {
             // As in etcd, drop the progress request. Otherwise the client would resume that watch from before its start
             // revision.

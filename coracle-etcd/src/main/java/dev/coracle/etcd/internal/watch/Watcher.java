@@ -5,7 +5,7 @@ import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.etcd.internal.wire.WatchRequest;
 import dev.coracle.store.Event;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 import dev.coracle.store.internal.wire.Wire;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,7 +68,7 @@ final class Watcher {
      * Returns the next output up to the given state, without advancing. The watch retains nothing, so a stream that
      * lacks memory for the batch can drop it.
      */
-    Next peek(State state, long maxBytes) {
+    Next peek(StoreState state, long maxBytes) {
         if (unfinished != null) {
             return collect(List.of(unfinished.rest), unfinished.oldest, unfinished.next, maxBytes);
         }
@@ -126,7 +126,7 @@ final class Watcher {
      * Starts a new progress notification interval, and returns whether a notification for the given state is due for
      * the previous interval.
      */
-    boolean endPeriod(State state) {
+    boolean endPeriod(StoreState state) {
         boolean idle = !sentEvents;
         sentEvents = false;
         return idle && options.notifiesProgress() && !startsAfter(state.revision() + 1) && cursor.hasReached(state);

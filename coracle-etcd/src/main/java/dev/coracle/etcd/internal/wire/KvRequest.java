@@ -8,7 +8,7 @@ import dev.coracle.codec.ProtobufWriter;
 import dev.coracle.store.Op;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.Validation;
+import dev.coracle.store.internal.model.StoreRequestValidator;
 import dev.coracle.store.internal.wire.OpFormat;
 import java.util.stream.Stream;
 
@@ -89,7 +89,7 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
      */
     private static StoreException refusalOfMissingOperation(Op.Txn txn) {
         try {
-            Validation.check(new Request.Write(txn));
+            StoreRequestValidator.check(new Request.Write(txn));
         } catch (StoreException refusal) {
             if (refusal.kind() != StoreException.Kind.EMPTY_KEY) {
                 return refusal;

@@ -2,16 +2,16 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.Codec;
 import dev.coracle.effects.DecidingStateMachine;
-import dev.coracle.internal.application.ApplicationCode;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.command.CallTask;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.command.StateMachineCallTask;
 import dev.coracle.internal.future.CallbackDispatcher;
-import dev.coracle.internal.request.OwnWork;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.Timing;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.request.LeaderBackgroundWork;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.CommandTracker;
-import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.internal.state.NativeLogFormat;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.transport.Burst;
@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * and returns one command; this class proposes the command, and responds to the calls once it is applied. Under load,
  * the next turn starts on the applier thread as soon as the previous command is applied. Thread-safe.
  */
-public final class DecisionLoop<C, R extends @Nullable Object> implements CallTask.Receiver<R>, OwnWork {
+public final class DecisionLoop<C, R extends @Nullable Object>
+        implements StateMachineCallTask.Receiver<R>, LeaderBackgroundWork {
     /**
      * The time budget of one turn. Queries and other groups that share the applier's pool have to wait during a turn.
      */
@@ -41,28 +42,28 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
      * The failure of a call during which the state machine threw. The caller may retry, but this kind of failure is not
      * retried automatically on the next leader.
      */
-    private static final Failure MACHINE_FAILED = Replies.failure(
+    private static final Failure MACHINE_FAILED = ReplyCallbacks.failure(
             Failure.Kind.REFUSED_TRANSFER, "the leader's state machine has failed during the call; see its log");
 
     /** The components that determine whether a turn may start, and what it may do. */
     public record Conditions(
-            BeginPolicy beginPolicy,
-            Closure closure,
-            Limits limits,
-            EffectReport report,
-            Supplier<Version> requiredVersion,
-            ApplierProbe probe) {}
+            EffectActivationPolicy beginPolicy,
+            DeletionFence closure,
+            EffectMemoryLimits limits,
+            EffectStatusReporter report,
+            Supplier<CompatibilityVersion> requiredVersion,
+            StateMachineLivenessProbe probe) {}
 
     private final DecidingStateMachine<C, R> machine;
     private final Codec<C> commands;
     private final Conditions conditions;
     private final CommandTracker tracker;
-    private final Proposals proposals;
-    private final Timing timing;
+    private final EffectProposer proposals;
+    private final MemberTiming timing;
     private final EffectThread worker;
     private final Consumer<Throwable> stop;
-    private final CallQueue<R> calls;
-    private final Alarm alarm;
+    private final DecisionCallQueue<R> calls;
+    private final WakeUpScheduler alarm;
 
     /**
      * True while a turn is being prepared, is running, or has its command in flight. There is at most one such turn.
@@ -88,10 +89,10 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
 
     public DecisionLoop(
             DecidingStateMachine<C, R> machine,
-            Settings<C, R, ?> settings,
+            MemberConfiguration<C, R, ?> settings,
             Conditions conditions,
             CommandTracker tracker,
-            Proposals proposals,
+            EffectProposer proposals,
             EffectThread worker,
             Consumer<Throwable> stop) {
         this.machine = machine;
@@ -102,13 +103,13 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
         this.stop = stop;
         commands = settings.commands;
         timing = proposals.timing();
-        calls = new CallQueue<>(timing, worker, settings.maxPendingBytes);
-        alarm = new Alarm(timing, worker);
+        calls = new DecisionCallQueue<>(timing, worker, settings.maxPendingBytes);
+        alarm = new WakeUpScheduler(timing, worker);
     }
 
     @Override
-    public void submit(CallTask<R> call, long deadlineNanos, Reply<R> reply) {
-        Failure refusal = calls.add(new CallQueue.Waiting<>(call, deadlineNanos, reply));
+    public void submit(StateMachineCallTask<R> call, long deadlineNanos, Reply<R> reply) {
+        Failure refusal = calls.add(new DecisionCallQueue.Waiting<>(call, deadlineNanos, reply));
         if (refusal == null) {
             wake();
         } else {
@@ -163,7 +164,7 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
      */
     public void refuseUnfinishedCall() {
         calls.failRunning(
-                Replies.refused(
+                ReplyCallbacks.refused(
                         "the call had not returned when its leader stopped, and may be the cause, so it is not repeated at another member"));
     }
 
@@ -174,7 +175,7 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
             return;
         }
         long deadlineNanos = timing.requestDeadlineNanos();
-        Reply<Long> onApplier = Replies.of(
+        Reply<Long> onApplier = ReplyCallbacks.of(
                 index -> {
                     readyTerm = term;
                     turn();
@@ -185,7 +186,7 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
                 proposals.node().readAt(0, deadlineNanos, onApplier);
             } else {
                 conditions.beginPolicy.beforeCommand(
-                        Version.NONE,
+                        CompatibilityVersion.NONE,
                         deadlineNanos,
                         onApplier,
                         () -> proposals
@@ -241,28 +242,28 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
             alarm.ringIn(timing.electionNanos(), this::wake);
         }
         if (turn.closed) {
-            calls.failWaiting(Closure.REFUSAL);
+            calls.failWaiting(DeletionFence.REFUSAL);
             if (conditions.closure.isComplete()) {
                 return false;
             }
         }
         Optional<C> command = tracker.asApply(() -> CallbackDispatcher.withoutWaits(() -> machine.decide(turn)));
-        List<CallQueue.Answered<R>> answers = calls.endTurn(turn.term);
+        List<DecisionCallQueue.Answered<R>> answers = calls.endTurn(turn.term);
         if (answers == null || (command.isEmpty() && answers.isEmpty())) {
             turn.handovers.forEach(Runnable::run);
             return false;
         }
         Check.that(command.isPresent(), "calls were answered without a command");
-        byte[] data = NativeFormat.INSTANCE.wrap(commands.encode(command.orElseThrow()));
+        byte[] data = NativeLogFormat.INSTANCE.wrap(commands.encode(command.orElseThrow()));
         long deadlineNanos = turn.deadlineNanos();
-        Reply<@Nullable Object> reply = Replies.<@Nullable Object>of(
+        Reply<@Nullable Object> reply = ReplyCallbacks.<@Nullable Object>of(
                 applied -> onApplied(turn, answers), failure -> onFailure(answers, failure));
         conditions.beginPolicy.beforeCommand(
-                Version.NONE, deadlineNanos, reply, () -> proposals.propose(data, deadlineNanos, reply));
+                CompatibilityVersion.NONE, deadlineNanos, reply, () -> proposals.propose(data, deadlineNanos, reply));
         return true;
     }
 
-    private void onApplied(Turn turn, List<CallQueue.Answered<R>> answers) {
+    private void onApplied(Turn turn, List<DecisionCallQueue.Answered<R>> answers) {
         try {
             turn.handovers.forEach(Runnable::run);
             // Use an unwatched burst, because the watchdog is a real thread that must not act in a simulation.
@@ -275,10 +276,10 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
         }
     }
 
-    private void onFailure(List<CallQueue.Answered<R>> answers, Failure failure) {
+    private void onFailure(List<DecisionCallQueue.Answered<R>> answers, Failure failure) {
         pause();
         Failure told = failure.kind() == Failure.Kind.COMMAND_REFUSED
-                ? Replies.failure(Failure.Kind.LOST, failure.text())
+                ? ReplyCallbacks.failure(Failure.Kind.LOST, failure.text())
                 : failure;
         answers.forEach(each -> each.call().reply().failed(told));
     }
@@ -305,7 +306,7 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
 
         @Override
         public Optional<DecidingStateMachine.Call<C, R>> nextCall() {
-            for (CallQueue.Waiting<R> next = closed ? null : calls.begin(term);
+            for (DecisionCallQueue.Waiting<R> next = closed ? null : calls.begin(term);
                     next != null;
                     next = calls.begin(term)) {
                 patienceNanos = Math.max(patienceNanos, next.deadlineNanos() - beginNanos);
@@ -313,9 +314,10 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
                     return Optional.of(new Call(
                             this,
                             next,
-                            ApplicationCode.call(commands::decode, next.task().request())));
-                } catch (ApplicationCode.FailedException e) {
-                    calls.refuse(next, Replies.refused("the call cannot be decoded: " + e.getMessage()));
+                            ApplicationCodeGuard.call(
+                                    commands::decode, next.task().request())));
+                } catch (ApplicationCodeGuard.FailedException e) {
+                    calls.refuse(next, ReplyCallbacks.refused("the call cannot be decoded: " + e.getMessage()));
                 }
             }
             return Optional.empty();
@@ -380,10 +382,10 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
 
     private final class Call implements DecidingStateMachine.Call<C, R> {
         private final Turn turn;
-        private final CallQueue.Waiting<R> waiting;
+        private final DecisionCallQueue.Waiting<R> waiting;
         private final C request;
 
-        Call(Turn turn, CallQueue.Waiting<R> waiting, C request) {
+        Call(Turn turn, DecisionCallQueue.Waiting<R> waiting, C request) {
             this.turn = turn;
             this.waiting = waiting;
             this.request = request;
@@ -406,7 +408,7 @@ public final class DecisionLoop<C, R extends @Nullable Object> implements CallTa
 
         @Override
         public void refuseAsFull() {
-            Limits limits = conditions.limits;
+            EffectMemoryLimits limits = conditions.limits;
             calls.refuse(waiting, conditions.report.overloaded(turn.roomBytes == 0 ? limits.backlog : limits.received));
         }
     }

@@ -22,14 +22,18 @@ public final class DigestLogger {
     private final EffectState state;
     private final boolean logsOutcomes;
     private final int applicationVersion;
-    private final Proposals proposals;
+    private final EffectProposer proposals;
     private final EffectThread worker;
     private boolean proposing;
     private boolean collecting;
     private boolean collected;
 
     public DigestLogger(
-            EffectState state, boolean logsOutcomes, int applicationVersion, Proposals proposals, EffectThread worker) {
+            EffectState state,
+            boolean logsOutcomes,
+            int applicationVersion,
+            EffectProposer proposals,
+            EffectThread worker) {
         this.state = state;
         this.logsOutcomes = logsOutcomes;
         this.applicationVersion = applicationVersion;

@@ -8,15 +8,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Thread-safe.
  */
 public final class EffectLoop {
-    private final BeginPolicy beginPolicy;
-    private final AddressBook addresses;
+    private final EffectActivationPolicy beginPolicy;
+    private final RecipientResolver addresses;
     private final OutboxDispatcher dispatcher;
-    private final TimerFiring timers;
-    private final LogVersion version;
-    private final ChangeCheck changes;
+    private final DueTimerProposer timers;
+    private final RequiredVersionLogger version;
+    private final EffectMismatchPoller changes;
     private final DigestLogger digests;
-    private final KeyExpiry keys;
-    private final Proposals proposals;
+    private final IdempotencyKeyExpirer keys;
+    private final EffectProposer proposals;
     private final EffectThread worker;
     private final AtomicBoolean turnIsDue = new AtomicBoolean();
     private final Runnable again = this::wake;
@@ -35,15 +35,15 @@ public final class EffectLoop {
     private boolean activating;
 
     public EffectLoop(
-            BeginPolicy beginPolicy,
-            AddressBook addresses,
+            EffectActivationPolicy beginPolicy,
+            RecipientResolver addresses,
             OutboxDispatcher dispatcher,
-            TimerFiring timers,
-            LogVersion version,
-            ChangeCheck changes,
+            DueTimerProposer timers,
+            RequiredVersionLogger version,
+            EffectMismatchPoller changes,
             DigestLogger digests,
-            KeyExpiry keys,
-            Proposals proposals,
+            IdempotencyKeyExpirer keys,
+            EffectProposer proposals,
             EffectThread worker) {
         this.beginPolicy = beginPolicy;
         this.addresses = addresses;

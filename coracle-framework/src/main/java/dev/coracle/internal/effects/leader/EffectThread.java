@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.function.Consumer;
@@ -33,7 +33,7 @@ public final class EffectThread implements AutoCloseable {
 
     /** Returns a reply that can be completed on any thread, and whose callbacks run on this worker. */
     <T extends @Nullable Object> Reply<T> reply(Consumer<? super T> next, Consumer<Failure> onFailure) {
-        return Replies.<T>of(
+        return ReplyCallbacks.<T>of(
                 result -> schedule(() -> next.accept(result), 0),
                 failure -> schedule(() -> onFailure.accept(failure), 0));
     }

@@ -5,7 +5,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.effects.state.Item;
+import dev.coracle.internal.effects.state.PendingEffect;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param sender the sender's identity
  * @param predecessor the message that precedes the first one; null if the first message may follow any other
- * @param fill the sender's ratio of usage to limit; see {@link MessageIntake}
+ * @param fill the sender's ratio of usage to limit; see {@link IncomingMessageHandler}
  * @param messages at least one message; only the IDs and payloads are transmitted
  * @param senderCluster the sender's cluster ID, which changes with a restore or a recovery; 0 from a host of level 7
  * @param recipientCluster the recipient's cluster ID, from the same state of the catalogue
@@ -26,7 +26,7 @@ public record MessageBatch(
         long mark,
         @Nullable EffectId predecessor,
         double fill,
-        List<Item> messages,
+        List<PendingEffect> messages,
         long senderCluster,
         long recipientCluster) {
     private static final int MIN_MESSAGE_BYTES = 24;
@@ -34,10 +34,10 @@ public record MessageBatch(
     void write(ByteWriter out) {
         out.int64(sender).text(senderName).int64(mark).bool(predecessor != null);
         if (predecessor != null) {
-            Item.writeId(predecessor, out);
+            PendingEffect.writeId(predecessor, out);
         }
         out.int64(Double.doubleToLongBits(fill)).int32(messages.size());
-        messages.forEach(message -> Item.writeId(message.id(), out).bytes(message.payload()));
+        messages.forEach(message -> PendingEffect.writeId(message.id(), out).bytes(message.payload()));
         out.int64(senderCluster).int64(recipientCluster);
     }
 
@@ -46,11 +46,11 @@ public record MessageBatch(
         String name = in.text("senderName");
         ByteReader.require(GroupNames.isGroup(name), "senderName", "must be the name of a group");
         long mark = in.int64("mark");
-        EffectId predecessor = in.bool("hasPredecessor") ? Item.readId(in) : null;
+        EffectId predecessor = in.bool("hasPredecessor") ? PendingEffect.readId(in) : null;
         double fill = Double.longBitsToDouble(in.int64("fill"));
-        List<Item> messages = new ArrayList<>();
+        List<PendingEffect> messages = new ArrayList<>();
         for (int left = in.count("messages", MIN_MESSAGE_BYTES); left > 0; left--) {
-            messages.add(new Item(Item.readId(in), 0, "", in.bytes("message")));
+            messages.add(new PendingEffect(PendingEffect.readId(in), 0, "", in.bytes("message")));
         }
         ByteReader.require(!messages.isEmpty(), "messages", "there must be at least one");
         boolean namesClusters = in.hasMore();

@@ -1,11 +1,11 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.EffectState;
-import dev.coracle.internal.effects.state.Message;
-import dev.coracle.internal.effects.state.Receipt;
-import dev.coracle.internal.request.Attempt;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.effects.state.MessagePayload;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -15,13 +15,18 @@ public final class MessageSender implements BatchSender {
     static final String HELD =
             "this group is a copy, and holds its events, timers and messages. `cluster effects --release` lets them go, and so repeats what the original has done";
 
-    private final AddressBook addresses;
-    private final Proposals proposals;
+    private final RecipientResolver addresses;
+    private final EffectProposer proposals;
     private final VersionGate gate;
-    private final Limits limits;
-    private final Gaps gaps;
+    private final EffectMemoryLimits limits;
+    private final MessageGapTracker gaps;
 
-    public MessageSender(AddressBook addresses, Gaps gaps, Proposals proposals, VersionGate gate, Limits limits) {
+    public MessageSender(
+            RecipientResolver addresses,
+            MessageGapTracker gaps,
+            EffectProposer proposals,
+            VersionGate gate,
+            EffectMemoryLimits limits) {
         this.addresses = addresses;
         this.proposals = proposals;
         this.gate = gate;
@@ -30,10 +35,10 @@ public final class MessageSender implements BatchSender {
     }
 
     @Override
-    public void send(EffectState.Batch batch, Reply<Receipt> reply) {
-        AddressBook.Target target = addresses.targetOf(batch.address());
+    public void send(EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
+        RecipientResolver.Target target = addresses.targetOf(batch.address());
         if (batch.origin().isHeldCopy()) {
-            reply.failed(Replies.refused(HELD));
+            reply.failed(ReplyCallbacks.refused(HELD));
         } else if (target == null) {
             addresses.update(batch, reply);
         } else {
@@ -41,7 +46,7 @@ public final class MessageSender implements BatchSender {
         }
     }
 
-    private void deliver(EffectState.Batch batch, AddressBook.Target target, Reply<Receipt> reply) {
+    private void deliver(EffectState.Batch batch, RecipientResolver.Target target, Reply<DeliveryReceipt> reply) {
         MessageBatch delivery = new MessageBatch(
                 batch.origin().identity(),
                 batch.origin().group(),
@@ -52,28 +57,35 @@ public final class MessageSender implements BatchSender {
                 target.senderCluster(),
                 target.recipientCluster());
         int version = batch.items().stream()
-                .mapToInt(item -> Message.versionOf(item.payload()))
+                .mapToInt(item -> MessagePayload.versionOf(item.payload()))
                 .max()
                 .orElse(0);
         long deadlineNanos = proposals.timing().requestDeadlineNanos();
-        Reply<Receipt> checked = Replies.onDone(reply, receipt -> check(batch, target, receipt, reply));
+        Reply<DeliveryReceipt> checked = ReplyCallbacks.onDone(reply, receipt -> check(batch, target, receipt, reply));
         // Require the messages' version first, because an older leader of the recipient could not decode them and would
         // return them.
         gate.pass(
-                version <= 0 ? Version.NONE : new Version(Version.EFFECTS.level(), false, version),
+                version <= 0
+                        ? CompatibilityVersion.NONE
+                        : new CompatibilityVersion(CompatibilityVersion.EFFECTS.level(), false, version),
                 deadlineNanos,
                 reply,
-                new Attempt<>(target.route(), new DeliverTask(delivery, null), deadlineNanos, checked)::begin);
+                new RetryingRequest<>(target.route(), new DeliverMessagesTask(delivery, null), deadlineNanos, checked)
+                        ::begin);
     }
 
-    private void check(EffectState.Batch batch, AddressBook.Target target, Receipt receipt, Reply<Receipt> reply) {
+    private void check(
+            EffectState.Batch batch,
+            RecipientResolver.Target target,
+            DeliveryReceipt receipt,
+            Reply<DeliveryReceipt> reply) {
         if (!batch.items().get(0).id().isAfter(receipt.last())) {
             reply.done(receipt);
         } else if (batch.acceptsGap() || receipt.last().equals(batch.predecessor())) {
-            reply.failed(Replies.failure(Failure.Kind.LOST, "the first message has not reached its log"));
+            reply.failed(ReplyCallbacks.failure(Failure.Kind.LOST, "the first message has not reached its log"));
         } else {
             gaps.note(batch.address().name(), target, receipt);
-            reply.failed(Replies.refused(Gaps.describe(batch.predecessor(), receipt.last())));
+            reply.failed(ReplyCallbacks.refused(MessageGapTracker.describe(batch.predecessor(), receipt.last())));
         }
     }
 }

@@ -1,13 +1,13 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
-import dev.coracle.internal.base.MemberLog;
+import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.effects.state.Address;
+import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.EffectState;
-import dev.coracle.internal.effects.state.Item;
-import dev.coracle.internal.effects.state.Message;
-import dev.coracle.internal.effects.state.Receipt;
+import dev.coracle.internal.effects.state.MessagePayload;
+import dev.coracle.internal.effects.state.OutboxAddress;
+import dev.coracle.internal.effects.state.PendingEffect;
 import dev.coracle.node.Failure;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -49,32 +49,32 @@ public final class OutboxDispatcher {
     private final EffectState state;
     private final BatchSender publishers;
     private final BatchSender messages;
-    private final Acknowledgements acknowledgements;
+    private final AcknowledgementLogger acknowledgements;
     private final EffectThread worker;
-    private final MemberLog log;
-    private final Map<Address, Progress> outboxes = new HashMap<>();
-    private final Map<Address, Problem> problems = new ConcurrentHashMap<>();
+    private final MemberLogger log;
+    private final Map<OutboxAddress, Progress> outboxes = new HashMap<>();
+    private final Map<OutboxAddress, Problem> problems = new ConcurrentHashMap<>();
 
     public OutboxDispatcher(
             EffectState state,
-            Publishers publishers,
+            EventBatchSender publishers,
             MessageSender messages,
-            Proposals proposals,
+            EffectProposer proposals,
             EffectThread worker,
-            MemberLog log) {
+            MemberLogger log) {
         this.state = state;
         this.publishers = publishers;
         this.messages = messages;
         this.worker = worker;
         this.log = log;
-        acknowledgements = new Acknowledgements(proposals, worker);
+        acknowledgements = new AcknowledgementLogger(proposals, worker);
     }
 
     /**
      * Returns why the last batch of an outbox failed, or an empty string if it succeeded or was dropped since.
      * Thread-safe.
      */
-    String problemOf(Address address) {
+    String problemOf(OutboxAddress address) {
         Problem problem = problems.get(address);
         return problem == null || state.countUpTo(address, problem.last) == 0 ? "" : problem.text;
     }
@@ -85,15 +85,15 @@ public final class OutboxDispatcher {
      * @param again requests another call of this method
      */
     void advance(Runnable again) {
-        Set<Address> pending = new HashSet<>();
-        for (Address address : state.pendingAddresses()) {
+        Set<OutboxAddress> pending = new HashSet<>();
+        for (OutboxAddress address : state.pendingAddresses()) {
             pending.add(address);
             Progress progress = outboxes.computeIfAbsent(address, absent -> new Progress());
             EffectState.Batch batch =
                     progress.busy ? null : state.batchAfter(address, progress.confirmed, progress.batchBytes);
             if (batch != null) {
                 progress.busy = true;
-                BatchSender sender = address.kind() == Address.Kind.TOPIC ? publishers : messages;
+                BatchSender sender = address.kind() == OutboxAddress.Kind.TOPIC ? publishers : messages;
                 sender.send(
                         batch,
                         worker.reply(
@@ -106,8 +106,8 @@ public final class OutboxDispatcher {
         acknowledgements.advance(again);
     }
 
-    private void onReceipt(EffectState.Batch batch, Progress progress, Receipt receipt, Runnable again) {
-        Address address = batch.address();
+    private void onReceipt(EffectState.Batch batch, Progress progress, DeliveryReceipt receipt, Runnable again) {
+        OutboxAddress address = batch.address();
         if (progress.batchBytes < BATCH_BYTES) {
             progress.batchBytes = Math.min(BATCH_BYTES, 2 * Math.max(progress.batchBytes, bytesOf(batch)));
         }
@@ -122,23 +122,25 @@ public final class OutboxDispatcher {
     }
 
     private static long bytesOf(EffectState.Batch batch) {
-        return batch.items().stream().mapToLong(Item::bytes).sum();
+        return batch.items().stream().mapToLong(PendingEffect::bytes).sum();
     }
 
     private void onFailure(EffectState.Batch batch, Progress progress, Failure failure, Runnable again) {
-        Address address = batch.address();
-        if (address.kind() == Address.Kind.TOPIC) {
+        OutboxAddress address = batch.address();
+        if (address.kind() == OutboxAddress.Kind.TOPIC) {
             // Halve the batch first, in case the receiver limits its request size. Then send single events, so that the
             // oldest pending event is the failing one when an operator investigates.
             progress.batchBytes = progress.pauseNanos == 0 ? bytesOf(batch) / 2 : 1;
         }
-        String problem = Message.shortened(
-                        address.kind() == Address.Kind.TOPIC ? failure.text() : ReplicaRow.namingHosts(failure.text()))
+        String problem = MessagePayload.shortened(
+                        address.kind() == OutboxAddress.Kind.TOPIC
+                                ? failure.text()
+                                : ReplicaRow.namingHosts(failure.text()))
                 .replaceAll("\\p{Cc}", " ");
         problems.put(address, new Problem(batch.last(), problem));
         long pauseNanos = Math.max(FIRST_PAUSE_NANOS, Math.min(2 * progress.pauseNanos, MAX_PAUSE_NANOS));
         if (pauseNanos == MAX_PAUSE_NANOS && progress.pauseNanos < MAX_PAUSE_NANOS) {
-            log.delay(EffectReport.nameOf(address) + " wait: " + problem);
+            log.delay(EffectStatusReporter.nameOf(address) + " wait: " + problem);
         }
         progress.pauseNanos = pauseNanos;
         worker.schedule(

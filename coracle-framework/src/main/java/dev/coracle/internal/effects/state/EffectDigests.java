@@ -71,7 +71,7 @@ final class EffectDigests {
      * Returns whether an effect may be carried out, because its entry's digest is in the log or the group logs no
      * digests.
      */
-    boolean covers(Item effect) {
+    boolean covers(PendingEffect effect) {
         return !isOn() || effect.id().index() <= recorded;
     }
 
@@ -141,7 +141,7 @@ final class EffectDigests {
         last = Math.max(last, index);
     }
 
-    Section pin() {
+    SnapshotSection pin() {
         long pinnedRecorded = recorded;
         long pinnedLast = last;
         List<OfCommand> pinned = List.copyOf(open);

@@ -4,7 +4,7 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.state.Envelope;
+import dev.coracle.internal.state.EntryEnvelope;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -13,14 +13,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data of a log entry about effects. It is encoded as the kind {@link Envelope#EFFECTS}, a type number, and the
+ * The data of a log entry about effects. It is encoded as the kind {@link EntryEnvelope#EFFECTS}, a type number, and the
  * type's fields.
  */
 public sealed interface EffectEntry {
     byte[] encode();
 
     /**
-     * Gives a group its {@link Origin}. A second such entry changes nothing, except in a copy under another name: the
+     * Gives a group its {@link EffectOrigin}. A second such entry changes nothing, except in a copy under another name: the
      * copy gets the new identity, and drops its pending messages because the original delivers them.
      */
     record Begin(long identity, String group, boolean active, long cluster) implements EffectEntry {
@@ -48,7 +48,7 @@ public sealed interface EffectEntry {
         @Override
         public byte[] encode() {
             return ByteBuffer.allocate(KEY_OFFSET + key.length + command.length)
-                    .put((byte) Envelope.EFFECTS)
+                    .put((byte) EntryEnvelope.EFFECTS)
                     .put((byte) TYPE)
                     .putLong(expiryMillis)
                     .putInt(key.length)
@@ -64,10 +64,10 @@ public sealed interface EffectEntry {
                     .array();
         }
 
-        /** Returns the key of an encoded entry, in the form of an {@link Item}'s name. */
+        /** Returns the key of an encoded entry, in the form of an {@link PendingEffect}'s name. */
         public static String nameIn(byte[] data) {
             int length = ByteBuffer.wrap(data).getInt(KEY_OFFSET - Integer.BYTES);
-            return Item.nameOf(Arrays.copyOfRange(data, KEY_OFFSET, KEY_OFFSET + length));
+            return PendingEffect.nameOf(Arrays.copyOfRange(data, KEY_OFFSET, KEY_OFFSET + length));
         }
 
         @Override
@@ -89,14 +89,14 @@ public sealed interface EffectEntry {
 
     /**
      * Removes the effects up to a given ID from each listed outbox, after raising the group's
-     * {@linkplain Marks backup mark}.
+     * {@linkplain BackupBarriers backup mark}.
      */
-    record Acknowledge(long mark, Map<Address, EffectId> ids) implements EffectEntry {
+    record Acknowledge(long mark, Map<OutboxAddress, EffectId> ids) implements EffectEntry {
         @Override
         public byte[] encode() {
             ByteWriter out = start(4).int64(mark).int32(ids.size());
             ids.forEach((address, id) ->
-                    Item.writeId(id, out.int8(address.kind().number()).text(address.name())));
+                    PendingEffect.writeId(id, out.int8(address.kind().number()).text(address.name())));
             return out.toByteArray();
         }
     }
@@ -110,7 +110,7 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * Applies a {@link Message} from another group, but only if it is the next message of its sender.
+     * Applies a {@link MessagePayload} from another group, but only if it is the next message of its sender.
      *
      * @param predecessor the sender's previous message; null if this message may follow any earlier one
      * @param refusal the reason why this group's leader has refused the message; empty if the message was accepted
@@ -129,9 +129,9 @@ public sealed interface EffectEntry {
         public byte[] encode() {
             ByteWriter out = start(6).int64(mark).int64(sender).text(senderName).bool(predecessor != null);
             if (predecessor != null) {
-                Item.writeId(predecessor, out);
+                PendingEffect.writeId(predecessor, out);
             }
-            return Item.writeId(id, out).text(refusal).rest(message).toByteArray();
+            return PendingEffect.writeId(id, out).text(refusal).rest(message).toByteArray();
         }
 
         @Override
@@ -141,7 +141,7 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * Allows a restored cluster to publish events. With {@link Origin#HELD_COPY} as the cluster, it instead holds back
+     * Allows a restored cluster to publish events. With {@link EffectOrigin#HELD_COPY} as the cluster, it instead holds back
      * the effects of a copy.
      */
     record Release(long cluster) implements EffectEntry {
@@ -163,7 +163,7 @@ public sealed interface EffectEntry {
      * Resolves a recipient like {@link Resolve}, and binds it unless it is already bound to a later group. Requires
      * level 7.
      */
-    record Bind(String recipient, int shards, Binding binding) implements EffectEntry {
+    record Bind(String recipient, int shards, RecipientBinding binding) implements EffectEntry {
         @Override
         public byte[] encode() {
             return binding.write(start(9).text(recipient).int32(shards)).toByteArray();
@@ -177,10 +177,11 @@ public sealed interface EffectEntry {
      * @param last the last message to return if the recipient is unresolved; later messages stay, because the recipient
      *     may have been created in the meantime
      */
-    record Abandon(String recipient, Binding binding, EffectId last) implements EffectEntry {
+    record Abandon(String recipient, RecipientBinding binding, EffectId last) implements EffectEntry {
         @Override
         public byte[] encode() {
-            return Item.writeId(last, binding.write(start(10).text(recipient))).toByteArray();
+            return PendingEffect.writeId(last, binding.write(start(10).text(recipient)))
+                    .toByteArray();
         }
     }
 
@@ -227,7 +228,7 @@ public sealed interface EffectEntry {
         @Override
         public byte[] encode() {
             return start(13)
-                    .bytes(Item.bytesOf(name))
+                    .bytes(PendingEffect.bytesOf(name))
                     .int64(index)
                     .int64(dueMillis)
                     .int64(firstMillis)
@@ -239,7 +240,7 @@ public sealed interface EffectEntry {
          * Returns whether an earlier timer must fire first. That is always true if the members' effects match. A timer
          * that a changed leader does not have never blocks other timers.
          */
-        boolean waitsFor(Item earlier) {
+        boolean waitsFor(PendingEffect earlier) {
             return earlier.id().index() > knownIndex
                     || (firstMillis <= earlier.timeMillis() && earlier.timeMillis() <= dueMillis);
         }
@@ -264,10 +265,10 @@ public sealed interface EffectEntry {
      *
      * @param received the last message that the recipient has received from this group
      */
-    record CloseGap(String group, EffectId delivered, Receipt received) implements EffectEntry {
+    record CloseGap(String group, EffectId delivered, DeliveryReceipt received) implements EffectEntry {
         @Override
         public byte[] encode() {
-            return received.write(Item.writeId(delivered, start(15).text(group)))
+            return received.write(PendingEffect.writeId(delivered, start(15).text(group)))
                     .toByteArray();
         }
     }
@@ -287,7 +288,7 @@ public sealed interface EffectEntry {
         }
     }
 
-    /** Switches a group to the rules of level 9, which include those of level 8. See {@link Recorder}. */
+    /** Switches a group to the rules of level 9, which include those of level 8. See {@link EffectRecorder}. */
     record StartNormalizing() implements EffectEntry {
         @Override
         public byte[] encode() {
@@ -296,12 +297,12 @@ public sealed interface EffectEntry {
     }
 
     private static ByteWriter start(int type) {
-        return new ByteWriter().int8(Envelope.EFFECTS).int8(type);
+        return new ByteWriter().int8(EntryEnvelope.EFFECTS).int8(type);
     }
 
     static EffectEntry decode(byte[] data) throws MalformedException {
         ByteReader in = new ByteReader(data);
-        ByteReader.require(in.int8("kind") == Envelope.EFFECTS, "kind", "must be that of effects");
+        ByteReader.require(in.int8("kind") == EntryEnvelope.EFFECTS, "kind", "must be that of effects");
         int type = in.int8("type");
         EffectEntry entry = switch (type) {
             case 1 -> new Begin(in.int64("identity"), in.text("group"), in.bool("active"), in.int64("cluster"));
@@ -314,25 +315,25 @@ public sealed interface EffectEntry {
                         in.int64("mark"),
                         in.int64("sender"),
                         in.text("senderName"),
-                        in.bool("hasPredecessor") ? Item.readId(in) : null,
-                        Item.readId(in),
+                        in.bool("hasPredecessor") ? PendingEffect.readId(in) : null,
+                        PendingEffect.readId(in),
                         in.text("refusal"),
                         in.rest());
             case 7 -> new Release(in.int64("cluster"));
             case 8 -> new AcceptGap(in.text("group"));
-            case 9 -> new Bind(in.text("recipient"), in.int32("shards"), Binding.read(in));
-            case 10 -> new Abandon(in.text("recipient"), Binding.read(in), Item.readId(in));
+            case 9 -> new Bind(in.text("recipient"), in.int32("shards"), RecipientBinding.read(in));
+            case 10 -> new Abandon(in.text("recipient"), RecipientBinding.read(in), PendingEffect.readId(in));
             case 11 -> new StartRecording();
             case 12 -> new Digest(in.int64("after"), in.int64("last"), in.int64("digest"), in.int32("version"));
             case 13 ->
                 new FireTimer(
-                        Item.nameOf(in.bytes("name")),
+                        PendingEffect.nameOf(in.bytes("name")),
                         in.int64("index"),
                         in.int64("due"),
                         in.int64("first"),
                         in.int64("known"));
             case 14 -> new ExpireKeys(in.int32("limit"));
-            case 15 -> new CloseGap(in.text("group"), Item.readId(in), Receipt.read(in));
+            case 15 -> new CloseGap(in.text("group"), PendingEffect.readId(in), DeliveryReceipt.read(in));
             case 16 -> new CloseGroup(in.int64("until"), in.int64("cluster"));
             case 17 -> new StartNormalizing();
             default ->
@@ -344,14 +345,14 @@ public sealed interface EffectEntry {
         return entry;
     }
 
-    private static Map<Address, EffectId> readIds(ByteReader in) throws MalformedException {
-        Map<Address, EffectId> ids = new TreeMap<>();
+    private static Map<OutboxAddress, EffectId> readIds(ByteReader in) throws MalformedException {
+        Map<OutboxAddress, EffectId> ids = new TreeMap<>();
         for (int left = in.count("ids", 1); left > 0; left--) {
-            Address.Kind kind = Address.Kind.of(in.int8("kind"));
+            OutboxAddress.Kind kind = OutboxAddress.Kind.of(in.int8("kind"));
             if (kind == null) {
                 throw new MalformedException("kind", "it is not known here, update this node");
             }
-            ids.put(new Address(kind, in.text("name")), Item.readId(in));
+            ids.put(new OutboxAddress(kind, in.text("name")), PendingEffect.readId(in));
         }
         return ids;
     }

@@ -2,7 +2,7 @@ package dev.coracle.internal.effects.state;
 
 import dev.coracle.StateMachine;
 import dev.coracle.effects.EffectId;
-import dev.coracle.internal.state.Pieces;
+import dev.coracle.internal.state.ChunkedSection;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated effects of a group. Only {@link EffectRules} modifies them, on the applier thread and under this
+ * The replicated effects of a group. Only {@link EffectEntryApplier} modifies them, on the applier thread and under this
  * object's lock, which is never held while application code runs. The public methods serve the leader's work, and may
  * be called from any thread.
  */
@@ -60,27 +60,32 @@ public final class EffectState {
      *
      * @param predecessor the effect that precedes the first item
      * @param acceptsGap whether the first item may follow any other effect
-     * @param mark the sender's {@linkplain Marks backup mark}
+     * @param mark the sender's {@linkplain BackupBarriers backup mark}
      * @param items at least one effect
      */
     public record Batch(
-            Address address, Origin origin, EffectId predecessor, boolean acceptsGap, long mark, List<Item> items) {
+            OutboxAddress address,
+            EffectOrigin origin,
+            EffectId predecessor,
+            boolean acceptsGap,
+            long mark,
+            List<PendingEffect> items) {
         public EffectId last() {
             return items.get(items.size() - 1).id();
         }
     }
 
     /** A summary of a non-empty outbox. */
-    public record Pending(Address address, int count, long bytes, Item oldest, EffectId newest) {}
+    public record Pending(OutboxAddress address, int count, long bytes, PendingEffect oldest, EffectId newest) {}
 
     /** The counters for an {@code EffectsStatus}. A time is {@link Long#MAX_VALUE} if there is no timer or no key. */
     public record Counts(
             int timers, long firstTimerMillis, int keys, long firstExpiryMillis, long returned, long refusedTimers) {}
 
     Outboxes outboxes = new Outboxes();
-    Schedule timers = new Schedule();
-    Schedule keys = new Schedule();
-    Marks marks = new Marks(0);
+    TimeOrderedEffects timers = new TimeOrderedEffects();
+    TimeOrderedEffects keys = new TimeOrderedEffects();
+    BackupBarriers marks = new BackupBarriers(0);
     volatile EffectDigests digests = new EffectDigests();
 
     volatile EffectEntry.CloseGroup closure = EffectEntry.CloseGroup.OPEN;
@@ -102,7 +107,7 @@ public final class EffectState {
     /** The index of the last applied entry; 0 before effects begin, and directly after a snapshot is restored. */
     volatile long appliedIndex;
 
-    volatile Origin origin = Origin.NONE;
+    volatile EffectOrigin origin = EffectOrigin.NONE;
 
     /**
      * Whether the group has used effects or idempotency keys. Until then, its snapshots keep the format of earlier
@@ -188,7 +193,7 @@ public final class EffectState {
         return closure;
     }
 
-    public Origin origin() {
+    public EffectOrigin origin() {
         return origin;
     }
 
@@ -201,8 +206,8 @@ public final class EffectState {
                 timers.size(), timers.firstMillis(), keys.size(), keys.firstMillis(), returned, refusedTimers);
     }
 
-    public synchronized List<Address> pendingAddresses() {
-        List<Address> found = new ArrayList<>();
+    public synchronized List<OutboxAddress> pendingAddresses() {
+        List<OutboxAddress> found = new ArrayList<>();
         outboxes.all().forEach((address, outbox) -> {
             if (outbox.size() > 0) {
                 found.add(address);
@@ -224,7 +229,7 @@ public final class EffectState {
 
     /** Names a few of the pending effects of the entries after {@code after}, up to {@code last}, for an error message. */
     synchronized String describePending(long after, long last) {
-        Predicate<Item> isInRange =
+        Predicate<PendingEffect> isInRange =
                 item -> after < item.id().index() && item.id().index() <= last;
         List<String> found = new ArrayList<>();
         outboxes.all().forEach((address, outbox) -> {
@@ -234,7 +239,7 @@ public final class EffectState {
                     .count();
             if (count > 0) {
                 found.add(count
-                        + (address.kind() == Address.Kind.TOPIC ? " event(s) of " : " message(s) to ")
+                        + (address.kind() == OutboxAddress.Kind.TOPIC ? " event(s) of " : " message(s) to ")
                         + address.name());
             }
         });
@@ -244,20 +249,20 @@ public final class EffectState {
                 .forEach(timer -> found.add(
                         "timer " + TimerNames.shown(timer.name()) + " at " + Instant.ofEpochMilli(timer.timeMillis())));
         String text = String.join(", ", found.subList(0, Math.min(found.size(), MAX_DESCRIBED)));
-        return found.isEmpty() ? "nothing" : Message.shortened(text).replaceAll("\\p{Cc}", " ");
+        return found.isEmpty() ? "nothing" : MessagePayload.shortened(text).replaceAll("\\p{Cc}", " ");
     }
 
     /**
      * Returns the effects of an outbox that follow {@code sent} and are covered by a digest, or null if there are none.
      * The batch ends with the item that reaches {@code maxBytes}.
      */
-    public synchronized @Nullable Batch batchAfter(Address address, EffectId sent, long maxBytes) {
+    public synchronized @Nullable Batch batchAfter(OutboxAddress address, EffectId sent, long maxBytes) {
         Outbox outbox = outboxes.all().get(address);
         if (outbox == null) {
             return null;
         }
         int first = outbox.placeAfter(sent);
-        List<Item> items = new ArrayList<>();
+        List<PendingEffect> items = new ArrayList<>();
         long bytes = 0;
         for (int place = first;
                 place < outbox.size() && digests.covers(outbox.get(place)) && bytes < maxBytes;
@@ -288,17 +293,17 @@ public final class EffectState {
     public synchronized Set<String> partners() {
         Set<String> names = new TreeSet<>(outboxes.recipients().keySet());
         outboxes.all().keySet().stream()
-                .filter(address -> address.kind() == Address.Kind.UNRESOLVED)
+                .filter(address -> address.kind() == OutboxAddress.Kind.UNRESOLVED)
                 .forEach(address -> names.add(address.name()));
         return names;
     }
 
     /** Returns a recipient's binding, or null if the recipient is not resolved. */
-    public synchronized @Nullable Binding bindingOf(String recipient) {
+    public synchronized @Nullable RecipientBinding bindingOf(String recipient) {
         return outboxes.recipients().containsKey(recipient) ? outboxes.bindingOf(recipient) : null;
     }
 
-    public synchronized boolean hasPending(Address address) {
+    public synchronized boolean hasPending(OutboxAddress address) {
         return outboxes.size(address) > 0;
     }
 
@@ -312,15 +317,15 @@ public final class EffectState {
     }
 
     /** Returns the timers that may fire now, in firing order. */
-    public synchronized List<Item> dueTimers(long nowMillis, int limit) {
+    public synchronized List<PendingEffect> dueTimers(long nowMillis, int limit) {
         return timers.first(limit, timer -> timer.timeMillis() <= nowMillis && digests.covers(timer));
     }
 
-    public synchronized List<Item> firstTimers(int limit) {
+    public synchronized List<PendingEffect> firstTimers(int limit) {
         return timers.first(limit, timer -> true);
     }
 
-    public synchronized long countUpTo(Address address, EffectId id) {
+    public synchronized long countUpTo(OutboxAddress address, EffectId id) {
         Outbox outbox = outboxes.all().get(address);
         return outbox == null ? 0 : outbox.placeAfter(id);
     }
@@ -330,23 +335,23 @@ public final class EffectState {
      * {@link EffectId#NONE}, that is the last message that the group has acknowledged.
      */
     public synchronized EffectId lastMessageUpTo(String group, EffectId id) {
-        Outbox outbox = outboxes.all().get(Address.ofGroup(group));
+        Outbox outbox = outboxes.all().get(OutboxAddress.ofGroup(group));
         return outbox == null ? EffectId.NONE : outbox.lastUpTo(id);
     }
 
     public synchronized boolean acceptsGap(String group) {
-        Outbox outbox = outboxes.all().get(Address.ofGroup(group));
+        Outbox outbox = outboxes.all().get(OutboxAddress.ofGroup(group));
         return outbox != null && outbox.acceptsGap();
     }
 
-    public synchronized Positions positions() {
+    public synchronized MessagePositions positions() {
         Map<String, EffectId> delivered = new TreeMap<>();
         outboxes.all().forEach((address, outbox) -> {
-            if (address.kind() == Address.Kind.GROUP) {
+            if (address.kind() == OutboxAddress.Kind.GROUP) {
                 delivered.put(address.name(), outbox.before(0));
             }
         });
-        return new Positions(origin.identity(), delivered, new TreeMap<>(received));
+        return new MessagePositions(origin.identity(), delivered, new TreeMap<>(received));
     }
 
     public synchronized long expiredKeyBytes(long nowMillis) {
@@ -355,13 +360,13 @@ public final class EffectState {
 
     /** Returns whether an idempotency key is stored and has not expired. */
     public synchronized boolean hasKey(String name, long nowMillis) {
-        Item key = keys.get(name);
+        PendingEffect key = keys.get(name);
         return key != null && key.timeMillis() > nowMillis;
     }
 
     /** Returns the receipt for the last message that this group has received from a sender. */
-    public synchronized Receipt receiptFor(long sender) {
-        return new Receipt(received.getOrDefault(sender, EffectId.NONE), marks.current());
+    public synchronized DeliveryReceipt receiptFor(long sender) {
+        return new DeliveryReceipt(received.getOrDefault(sender, EffectId.NONE), marks.current());
     }
 
     /** Returns the result of {@code reader} if this member has applied the given index, and null otherwise. */
@@ -377,26 +382,26 @@ public final class EffectState {
         return marks.current();
     }
 
-    /** Returns the index of the last entry before a backup mark, as defined by {@link Marks#lastIndexBefore}. */
+    /** Returns the index of the last entry before a backup mark, as defined by {@link BackupBarriers#lastIndexBefore}. */
     public synchronized OptionalLong lastIndexBefore(long mark) {
         return marks.lastIndexBefore(mark);
     }
 
     /** Captures the state for a snapshot by copying references to the immutable effects. Applier thread only. */
     StateMachine.PinnedState pin() {
-        Origin pinnedOrigin = origin;
+        EffectOrigin pinnedOrigin = origin;
         long mark = marks.current();
         long returnedCount = returned;
         Map<Long, EffectId> senders = new TreeMap<>(received);
-        Map<String, Binding> bindings = new TreeMap<>(outboxes.bindings);
-        List<Section> sections = List.of(outboxes.pin(), timers.pin(), keys.pin());
+        Map<String, RecipientBinding> bindings = new TreeMap<>(outboxes.bindings);
+        List<SnapshotSection> sections = List.of(outboxes.pin(), timers.pin(), keys.pin());
         int version = normalizing
                 ? NORMALIZING
                 : isRecording() ? WITH_DIGESTS : bindings.isEmpty() ? FIRST_VERSION : WITH_BINDINGS;
-        Section pinnedDigests = digests.pin();
+        SnapshotSection pinnedDigests = digests.pin();
         EffectEntry.CloseGroup pinnedClosure = closure;
         return target -> {
-            DataOutputStream out = Pieces.writeTo(target);
+            DataOutputStream out = ChunkedSection.writeTo(target);
             out.writeByte(version);
             pinnedOrigin.write(out);
             out.writeLong(mark);
@@ -404,14 +409,14 @@ public final class EffectState {
             out.writeInt(senders.size());
             for (Map.Entry<Long, EffectId> sender : senders.entrySet()) {
                 out.writeLong(sender.getKey());
-                Item.writeId(sender.getValue(), out);
+                PendingEffect.writeId(sender.getValue(), out);
             }
-            for (Section section : sections) {
+            for (SnapshotSection section : sections) {
                 section.write(out);
             }
             if (version >= WITH_BINDINGS) {
                 out.writeInt(bindings.size());
-                for (Map.Entry<String, Binding> bound : bindings.entrySet()) {
+                for (Map.Entry<String, RecipientBinding> bound : bindings.entrySet()) {
                     out.writeUTF(bound.getKey());
                     out.writeLong(bound.getValue().cluster());
                     out.writeLong(bound.getValue().group());
@@ -430,15 +435,15 @@ public final class EffectState {
     /** Discards the effects, to free the heap before a snapshot is read. */
     synchronized void clear() {
         outboxes = new Outboxes();
-        timers = new Schedule();
-        keys = new Schedule();
+        timers = new TimeOrderedEffects();
+        keys = new TimeOrderedEffects();
         received.clear();
         appliedIndex = 0;
     }
 
     /** Reads a snapshot. The lock is not held while reading, because the node's loop needs it for the status. */
     void restore(InputStream source) throws IOException {
-        DataInputStream in = Pieces.readFrom(source);
+        DataInputStream in = ChunkedSection.readFrom(source);
         int version = in.readUnsignedByte();
         if (version < FIRST_VERSION || version > NORMALIZING) {
             throw new IOException(
@@ -446,17 +451,17 @@ public final class EffectState {
         }
         EffectState read = new EffectState();
         read.normalizing = version >= NORMALIZING;
-        read.origin = Origin.read(in);
-        read.marks = new Marks(in.readLong());
+        read.origin = EffectOrigin.read(in);
+        read.marks = new BackupBarriers(in.readLong());
         read.returned = in.readLong();
         for (int left = in.readInt(); left > 0; left--) {
-            read.received.put(in.readLong(), Item.readId(in));
+            read.received.put(in.readLong(), PendingEffect.readId(in));
         }
         read.outboxes.read(in);
         read.timers.read(in);
         read.keys.read(in);
         for (int left = version >= WITH_BINDINGS ? in.readInt() : 0; left > 0; left--) {
-            read.outboxes.bindings.put(in.readUTF(), new Binding(in.readLong(), in.readLong(), in.readLong()));
+            read.outboxes.bindings.put(in.readUTF(), new RecipientBinding(in.readLong(), in.readLong(), in.readLong()));
         }
         if (version >= WITH_DIGESTS) {
             read.digests.read(in);

@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The effects for one {@link Address} that have not been acknowledged. Not thread-safe. */
+/** The effects for one {@link OutboxAddress} that have not been acknowledged. Not thread-safe. */
 final class Outbox {
     /**
      * The items. From {@link #first} on, their IDs are ascending and greater than {@link #acknowledged}. Earlier slots
      * are null.
      */
-    private final ArrayList<@Nullable Item> items = new ArrayList<>();
+    private final ArrayList<@Nullable PendingEffect> items = new ArrayList<>();
 
     private int first;
     private long bytes;
@@ -35,11 +35,11 @@ final class Outbox {
     }
 
     /** Returns the item at a position, where 0 is the oldest pending item. */
-    Item get(int place) {
+    PendingEffect get(int place) {
         return Objects.requireNonNull(items.get(first + place));
     }
 
-    void add(Item item) {
+    void add(PendingEffect item) {
         Check.that(
                 item.id().isAfter(before(size())),
                 "an effect of entry %d is out of order",
@@ -106,15 +106,15 @@ final class Outbox {
         acceptsGap = true;
     }
 
-    Section pin() {
-        List<@Nullable Item> pinned = new ArrayList<>(items).subList(first, items.size());
+    SnapshotSection pin() {
+        List<@Nullable PendingEffect> pinned = new ArrayList<>(items).subList(first, items.size());
         EffectId last = acknowledged;
         boolean gap = acceptsGap;
         return out -> {
-            Item.writeId(last, out);
+            PendingEffect.writeId(last, out);
             out.writeBoolean(gap);
             out.writeInt(pinned.size());
-            for (Item item : pinned) {
+            for (PendingEffect item : pinned) {
                 Objects.requireNonNull(item).write(out);
             }
         };
@@ -122,10 +122,10 @@ final class Outbox {
 
     static Outbox read(DataInputStream in) throws IOException {
         Outbox outbox = new Outbox();
-        outbox.acknowledged = Item.readId(in);
+        outbox.acknowledged = PendingEffect.readId(in);
         outbox.acceptsGap = in.readBoolean();
         for (int left = in.readInt(); left > 0; left--) {
-            Item item = Item.read(in);
+            PendingEffect item = PendingEffect.read(in);
             if (!item.id().isAfter(outbox.before(outbox.size()))) {
                 throw new IOException("the snapshot's effect " + item.id() + " is out of order");
             }

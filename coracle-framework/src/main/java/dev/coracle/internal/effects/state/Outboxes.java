@@ -17,13 +17,13 @@ final class Outboxes {
     /**
      * The outboxes by address. An empty outbox for a group is kept, because the next message must name its predecessor.
      */
-    private final NavigableMap<Address, Outbox> outboxes = new TreeMap<>();
+    private final NavigableMap<OutboxAddress, Outbox> outboxes = new TreeMap<>();
 
     /** The number of shards of each resolved recipient; 0 for a single group. */
     private final NavigableMap<String, Integer> shards = new TreeMap<>();
 
     /** The bindings by recipient name. Only resolved recipients have a binding. */
-    final NavigableMap<String, Binding> bindings = new TreeMap<>();
+    final NavigableMap<String, RecipientBinding> bindings = new TreeMap<>();
 
     /** The total size of all outboxes. */
     private long bytes;
@@ -32,7 +32,7 @@ final class Outboxes {
         return bytes;
     }
 
-    NavigableMap<Address, Outbox> all() {
+    NavigableMap<OutboxAddress, Outbox> all() {
         return outboxes;
     }
 
@@ -40,16 +40,16 @@ final class Outboxes {
      * Returns the address of the outbox for a message to a recipient. A message without a key to a set of shards goes
      * to the first shard, which returns it.
      */
-    Address addressOf(String recipient, long keyHash) {
+    OutboxAddress addressOf(String recipient, long keyHash) {
         Integer count = shards.get(recipient);
         if (count == null) {
-            return new Address(Address.Kind.UNRESOLVED, recipient);
+            return new OutboxAddress(OutboxAddress.Kind.UNRESOLVED, recipient);
         }
-        return Address.ofGroup(
+        return OutboxAddress.ofGroup(
                 count == 0 ? recipient : GroupNames.shard(recipient, (int) (Math.max(0, keyHash) % count)));
     }
 
-    long size(Address address) {
+    long size(OutboxAddress address) {
         Outbox outbox = outboxes.get(address);
         return outbox == null ? 0 : outbox.size();
     }
@@ -64,18 +64,18 @@ final class Outboxes {
                         .sum();
     }
 
-    void add(Address address, Item item) {
+    void add(OutboxAddress address, PendingEffect item) {
         outboxes.computeIfAbsent(address, absent -> new Outbox()).add(item);
         bytes += item.bytes();
     }
 
-    void acknowledge(Address address, EffectId id) {
+    void acknowledge(OutboxAddress address, EffectId id) {
         Outbox outbox = outboxes.get(address);
         if (outbox != null) {
             bytes -= outbox.bytes();
             outbox.acknowledge(id);
             bytes += outbox.bytes();
-            if (outbox.size() == 0 && address.kind() == Address.Kind.TOPIC) {
+            if (outbox.size() == 0 && address.kind() == OutboxAddress.Kind.TOPIC) {
                 outboxes.remove(address);
             }
         }
@@ -83,7 +83,7 @@ final class Outboxes {
 
     /** Closes a gap, unless the gap has changed or its recipient is no longer known. */
     void closeGap(EffectEntry.CloseGap gap) {
-        Address address = Address.ofGroup(gap.group());
+        OutboxAddress address = OutboxAddress.ofGroup(gap.group());
         if (shards.containsKey(GroupNames.setOf(gap.group()))) {
             Outbox outbox = outboxes.computeIfAbsent(address, absent -> new Outbox());
             if (outbox.lastUpTo(gap.received().last()).equals(gap.delivered())) {
@@ -99,11 +99,11 @@ final class Outboxes {
      */
     void resolve(String recipient, int count) {
         shards.putIfAbsent(recipient, count);
-        Outbox waiting = outboxes.remove(new Address(Address.Kind.UNRESOLVED, recipient));
+        Outbox waiting = outboxes.remove(new OutboxAddress(OutboxAddress.Kind.UNRESOLVED, recipient));
         for (int place = 0; waiting != null && place < waiting.size(); place++) {
-            Item item = waiting.get(place);
+            PendingEffect item = waiting.get(place);
             bytes -= item.bytes();
-            add(addressOf(recipient, Message.keyHashOf(item.payload())), item);
+            add(addressOf(recipient, MessagePayload.keyHashOf(item.payload())), item);
         }
     }
 
@@ -112,29 +112,29 @@ final class Outboxes {
         return shards;
     }
 
-    Binding bindingOf(String recipient) {
-        return bindings.getOrDefault(recipient, Binding.NONE);
+    RecipientBinding bindingOf(String recipient) {
+        return bindings.getOrDefault(recipient, RecipientBinding.NONE);
     }
 
-    void bind(String recipient, Binding binding) {
-        Binding known = bindingOf(recipient);
+    void bind(String recipient, RecipientBinding binding) {
+        RecipientBinding known = bindingOf(recipient);
         if (known.cluster() != binding.cluster() || known.group() <= binding.group()) {
             bindings.put(recipient, binding);
         }
     }
 
     /** Removes and returns the messages that an {@link EffectEntry.Abandon} covers. */
-    List<Item> abandon(String recipient, Binding expected, EffectId last) {
-        List<Item> removed = new ArrayList<>();
+    List<PendingEffect> abandon(String recipient, RecipientBinding expected, EffectId last) {
+        List<PendingEffect> removed = new ArrayList<>();
         if (!bindingOf(recipient).equals(expected)) {
             return removed;
         }
         bindings.remove(recipient);
         Integer count = shards.remove(recipient);
-        for (Address address : addressesOf(recipient, count)) {
+        for (OutboxAddress address : addressesOf(recipient, count)) {
             Outbox outbox = outboxes.remove(address);
             for (int place = 0; outbox != null && place < outbox.size(); place++) {
-                Item item = outbox.get(place);
+                PendingEffect item = outbox.get(place);
                 bytes -= item.bytes();
                 if (count == null && item.id().isAfter(last)) {
                     add(address, item);
@@ -152,33 +152,33 @@ final class Outboxes {
 
     long countReturns(String recipient) {
         long count = 0;
-        for (Address address : addressesOf(recipient, shards.get(recipient))) {
+        for (OutboxAddress address : addressesOf(recipient, shards.get(recipient))) {
             Outbox outbox = outboxes.get(address);
             for (int place = 0; outbox != null && place < outbox.size(); place++) {
-                count += Message.typeOf(outbox.get(place).payload()).isEmpty() ? 1 : 0;
+                count += MessagePayload.typeOf(outbox.get(place).payload()).isEmpty() ? 1 : 0;
             }
         }
         return count;
     }
 
-    private static List<Address> addressesOf(String recipient, @Nullable Integer count) {
+    private static List<OutboxAddress> addressesOf(String recipient, @Nullable Integer count) {
         return count == null
-                ? List.of(new Address(Address.Kind.UNRESOLVED, recipient))
+                ? List.of(new OutboxAddress(OutboxAddress.Kind.UNRESOLVED, recipient))
                 : GroupNames.ofSet(recipient, count).stream()
-                        .map(Address::ofGroup)
+                        .map(OutboxAddress::ofGroup)
                         .toList();
     }
 
     void dropMessages() {
         bindings.clear();
-        outboxes.keySet().removeIf(address -> address.kind() != Address.Kind.TOPIC);
+        outboxes.keySet().removeIf(address -> address.kind() != OutboxAddress.Kind.TOPIC);
         shards.clear();
         bytes = outboxes.values().stream().mapToLong(Outbox::bytes).sum();
     }
 
-    Section pin() {
+    SnapshotSection pin() {
         Map<String, Integer> counts = new TreeMap<>(shards);
-        Map<Address, Section> pinned = new TreeMap<>();
+        Map<OutboxAddress, SnapshotSection> pinned = new TreeMap<>();
         outboxes.forEach((address, outbox) -> pinned.put(address, outbox.pin()));
         return out -> {
             out.writeInt(counts.size());
@@ -187,7 +187,7 @@ final class Outboxes {
                 out.writeInt(recipient.getValue());
             }
             out.writeInt(pinned.size());
-            for (Map.Entry<Address, Section> outbox : pinned.entrySet()) {
+            for (Map.Entry<OutboxAddress, SnapshotSection> outbox : pinned.entrySet()) {
                 out.writeByte(outbox.getKey().kind().number());
                 out.writeUTF(outbox.getKey().name());
                 outbox.getValue().write(out);
@@ -200,11 +200,11 @@ final class Outboxes {
             shards.put(in.readUTF(), in.readInt());
         }
         for (int left = in.readInt(); left > 0; left--) {
-            Address.Kind kind = Address.Kind.of(in.readUnsignedByte());
+            OutboxAddress.Kind kind = OutboxAddress.Kind.of(in.readUnsignedByte());
             if (kind == null) {
                 throw new IOException("the snapshot has a kind of effect that is not known here, update this node");
             }
-            Address address = new Address(kind, in.readUTF());
+            OutboxAddress address = new OutboxAddress(kind, in.readUTF());
             Outbox outbox = Outbox.read(in);
             outboxes.put(address, outbox);
             bytes += outbox.bytes();

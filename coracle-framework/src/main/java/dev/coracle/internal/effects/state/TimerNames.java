@@ -22,11 +22,11 @@ public final class TimerNames {
     static String of(String name) {
         byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
         if (new String(bytes, StandardCharsets.UTF_8).equals(name)) {
-            return OF_COMMAND + Item.nameOf(bytes);
+            return OF_COMMAND + PendingEffect.nameOf(bytes);
         }
         ByteBuffer chars = ByteBuffer.allocate(Character.BYTES * name.length());
         chars.asCharBuffer().put(name);
-        return OF_MALFORMED_NAME + Item.nameOf(chars.array());
+        return OF_MALFORMED_NAME + PendingEffect.nameOf(chars.array());
     }
 
     /** Returns the application's name for a stored timer name, for display to operators. A long name is truncated. */
@@ -34,8 +34,8 @@ public final class TimerNames {
         if (kept.isEmpty() || kept.startsWith(OF_RETURN)) {
             return "(the return of a message)";
         }
-        byte[] bytes = Item.bytesOf(kept.substring(1));
-        return Message.shortened(
+        byte[] bytes = PendingEffect.bytesOf(kept.substring(1));
+        return MessagePayload.shortened(
                 new String(bytes, kept.startsWith(OF_COMMAND) ? StandardCharsets.UTF_8 : StandardCharsets.UTF_16BE));
     }
 }

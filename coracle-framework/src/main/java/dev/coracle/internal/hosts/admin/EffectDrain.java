@@ -3,12 +3,12 @@ package dev.coracle.internal.hosts.admin;
 import dev.coracle.DeletionReport;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsStatus;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.effects.leader.ControlTask;
-import dev.coracle.internal.effects.leader.EffectReport;
-import dev.coracle.internal.effects.leader.Limits;
+import dev.coracle.internal.effects.leader.EffectAdminTask;
+import dev.coracle.internal.effects.leader.EffectMemoryLimits;
+import dev.coracle.internal.effects.leader.EffectStatusReporter;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -36,7 +36,7 @@ final class EffectDrain {
     }
 
     private final CatalogueEditor editor;
-    private final LeaderRequests leaders;
+    private final GroupLeaderTaskSender leaders;
     private final List<GroupRow> groups;
 
     /** The deadline of the whole deletion. */
@@ -59,7 +59,7 @@ final class EffectDrain {
      */
     private final Set<Target> working = new HashSet<>();
 
-    EffectDrain(CatalogueEditor editor, LeaderRequests leaders, List<GroupRow> groups, long deadlineNanos) {
+    EffectDrain(CatalogueEditor editor, GroupLeaderTaskSender leaders, List<GroupRow> groups, long deadlineNanos) {
         this.editor = editor;
         this.leaders = leaders;
         this.groups = groups;
@@ -77,10 +77,10 @@ final class EffectDrain {
         awaitEffectsAndReturns(
                 nowNanos + waitNanos / 3,
                 pauseNanos,
-                () -> poll(ControlTask.Action.CLOSE, nowNanos + waitNanos, pauseNanos, () -> {
+                () -> poll(EffectAdminTask.Action.CLOSE, nowNanos + waitNanos, pauseNanos, () -> {
                     if (areLeaving()) {
                         reply.failed(
-                                Replies.failure(
+                                ReplyCallbacks.failure(
                                         Failure.Kind.TIMED_OUT,
                                         "the group refuses commands, but is not deleted yet, since its events or messages are still leaving. Repeat the request"));
                     } else {
@@ -101,7 +101,7 @@ final class EffectDrain {
      */
     private void awaitEffectsAndReturns(long endNanos, long pauseNanos, Runnable next) {
         poll(
-                ControlTask.Action.REFUSE_COMMANDS,
+                EffectAdminTask.Action.REFUSE_COMMANDS,
                 endNanos,
                 pauseNanos,
                 () -> findReturns(search -> {
@@ -115,8 +115,8 @@ final class EffectDrain {
                 }));
     }
 
-    private void findReturns(Consumer<ReturnSearch> next) {
-        ReturnSearch search = new ReturnSearch(leaders, editor.state());
+    private void findReturns(Consumer<UnreturnedMessageSearch> next) {
+        UnreturnedMessageSearch search = new UnreturnedMessageSearch(leaders, editor.state());
         List<GroupRow> senders = groups.stream()
                 .filter(group -> {
                     EffectsStatus status = statuses.get(group.name());
@@ -126,7 +126,7 @@ final class EffectDrain {
         search.run(senders, leaders.partOf(deadlineNanos, 6), () -> next.accept(search));
     }
 
-    private void poll(ControlTask.Action step, long endNanos, long pauseNanos, Runnable next) {
+    private void poll(EffectAdminTask.Action step, long endNanos, long pauseNanos, Runnable next) {
         long nowNanos = editor.timing().nanoTime();
         int watched = notClosed.size();
         // Leave time for the response to the last request.
@@ -147,19 +147,19 @@ final class EffectDrain {
         });
     }
 
-    private LeaderRequests.Request<EffectsStatus> request(GroupRow group, ControlTask.Action step) {
+    private GroupLeaderTaskSender.Request<EffectsStatus> request(GroupRow group, EffectAdminTask.Action step) {
         String name = group.name();
         long closedMillis = TimeUnit.NANOSECONDS.toMillis(
                 2 * (deadlineNanos - editor.timing().nanoTime()));
-        ControlTask task =
-                ControlTask.of(notClosed.contains(name) ? ControlTask.Action.STATUS : step, "", closedMillis);
-        return new LeaderRequests.Request<>(
+        EffectAdminTask task =
+                EffectAdminTask.of(notClosed.contains(name) ? EffectAdminTask.Action.STATUS : step, "", closedMillis);
+        return new GroupLeaderTaskSender.Request<>(
                 group,
                 task,
                 status -> {
                     EffectsStatus before = statuses.put(name, status);
                     if (before != null) {
-                        noteProgress(before, status, task.action() == ControlTask.Action.CLOSE);
+                        noteProgress(before, status, task.action() == EffectAdminTask.Action.CLOSE);
                     }
                     if (!notClosed.contains(name) || !status.active()) {
                         problems.remove(name);
@@ -197,12 +197,12 @@ final class EffectDrain {
                         .anyMatch(backlog -> flows
                                 || (!notClosed.contains(group.getKey())
                                         && working.contains(Target.of(backlog))
-                                        && !EffectReport.hasFailed(backlog))));
+                                        && !EffectStatusReporter.hasFailed(backlog))));
     }
 
     /** Returns whether any pending effect can still be delivered without an operator's help. */
-    private boolean isWaiting(ControlTask.Action step) {
-        boolean isClosed = step == ControlTask.Action.CLOSE;
+    private boolean isWaiting(EffectAdminTask.Action step) {
+        boolean isClosed = step == EffectAdminTask.Action.CLOSE;
         return statuses.values().stream()
                 .anyMatch(status -> (!isClosed
                                 && (!status.overdue().isZero() || (hasReceived(status) && !status.copyHeld())))
@@ -211,7 +211,8 @@ final class EffectDrain {
     }
 
     private static boolean hasReceived(EffectsStatus status) {
-        return status.usage().stream().anyMatch(usage -> usage.name().equals(Limits.RECEIVED) && usage.usedBytes() > 0);
+        return status.usage().stream()
+                .anyMatch(usage -> usage.name().equals(EffectMemoryLimits.RECEIVED) && usage.usedBytes() > 0);
     }
 
     private static boolean canLeave(EffectsStatus.Backlog backlog, EffectsStatus status) {
@@ -241,10 +242,10 @@ final class EffectDrain {
 
     /** Reopens the groups after the deletion was refused. */
     void undo(Runnable next) {
-        ControlTask open = ControlTask.of(ControlTask.Action.OPEN, "", 0);
+        EffectAdminTask open = EffectAdminTask.of(EffectAdminTask.Action.OPEN, "", 0);
         leaders.sendAll(
                 groups.stream()
-                        .map(group -> new LeaderRequests.Request<>(group, open, status -> {}, failure -> {}))
+                        .map(group -> new GroupLeaderTaskSender.Request<>(group, open, status -> {}, failure -> {}))
                         .toList(),
                 leaders.partOf(deadlineNanos, 2),
                 next);

@@ -3,12 +3,12 @@ package dev.coracle.internal.hosts.admin;
 import dev.coracle.Caller;
 import dev.coracle.World;
 import dev.coracle.internal.directory.ClusterIds;
-import dev.coracle.internal.hosts.replicas.HostFiles;
-import dev.coracle.internal.hosts.replicas.KnownTypes;
+import dev.coracle.internal.hosts.replicas.KnownGroupTypes;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.replicas.SharedReplicaFiles;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
-import dev.coracle.internal.local.GroupContacts;
-import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.local.RaftNodeHolder;
 import java.util.SplittableRandom;
 
 /** The components of a host that create, delete, repair, recover and restore groups. Each is thread-safe. */
@@ -16,11 +16,11 @@ public record GroupAdmin(
         GroupCreator creator,
         GroupDeleter deleter,
         ReplicaRepair repair,
-        SurvivorCheck survivors,
+        SurvivingReplicaVerifier survivors,
         GroupRecoverer recoverer,
         RestorePlanner restores,
-        SeedReceiver seeds,
-        GapFinder gaps) {
+        RestoredLogReceiver seeds,
+        MessageGapMonitor gaps) {
     /**
      * Creates the components.
      *
@@ -28,21 +28,21 @@ public record GroupAdmin(
      * @param seed the seed of the random number generator
      */
     public static GroupAdmin of(
-            NodeSlot root,
+            RaftNodeHolder root,
             long clusterId,
             CatalogueEditor editor,
             ReplicaSet replicas,
-            KnownTypes types,
-            HostFiles files,
+            KnownGroupTypes types,
+            SharedReplicaFiles files,
             World.Worker diskWorker,
-            GroupContacts contacts,
+            GroupAddressBook contacts,
             Caller caller,
             long seed) {
         long host = root.id();
-        LeaderRequests leaders = new LeaderRequests(editor, replicas::routeTo);
+        GroupLeaderTaskSender leaders = new GroupLeaderTaskSender(editor, replicas::routeTo);
         // No locking is needed: all users of this generator run on the root group's worker.
         SplittableRandom random = new SplittableRandom(seed);
-        SurvivorCheck survivors = new SurvivorCheck(host, editor, replicas, files, diskWorker);
+        SurvivingReplicaVerifier survivors = new SurvivingReplicaVerifier(host, editor, replicas, files, diskWorker);
         return new GroupAdmin(
                 new GroupCreator(editor, replicas, types, random),
                 new GroupDeleter(editor, leaders, replicas::hasEffects),
@@ -50,8 +50,8 @@ public record GroupAdmin(
                 survivors,
                 new GroupRecoverer(host, editor, survivors, contacts, caller, random),
                 new RestorePlanner(editor, types, random),
-                new SeedReceiver(host, editor, replicas, files, diskWorker),
-                new GapFinder(
+                new RestoredLogReceiver(host, editor, replicas, files, diskWorker),
+                new MessageGapMonitor(
                         editor,
                         leaders,
                         replicas::hasEffects,

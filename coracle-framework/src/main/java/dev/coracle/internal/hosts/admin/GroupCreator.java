@@ -1,20 +1,20 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupLayout;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.command.AwaitLeaderTask;
-import dev.coracle.internal.hosts.planner.Planner;
-import dev.coracle.internal.hosts.planner.Survey;
-import dev.coracle.internal.hosts.replicas.KnownTypes;
+import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.planner.PlacementPlanner;
+import dev.coracle.internal.hosts.replicas.KnownGroupTypes;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
-import dev.coracle.internal.request.Attempt;
-import dev.coracle.internal.request.Route;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.ArrayList;
@@ -39,23 +39,23 @@ public final class GroupCreator {
      * A request to create a group. At {@code patienceNanos} it stops waiting for the name to become free, which leaves
      * time to report the reason.
      */
-    private record Request(Declaration group, long patienceNanos, long deadlineNanos, Reply<Done> reply) {
+    private record Request(GroupDeclaration group, long patienceNanos, long deadlineNanos, Reply<VoidResult> reply) {
         /**
          * Returns this request with the shard count that the hosts declare for its name, if they declare a shard set.
          */
-        Request asDeclared(Survey answers) {
+        Request asDeclared(HostProfileSurvey answers) {
             int shards = answers.declarers(group.name()).values().stream()
-                    .mapToInt(Declaration::shards)
+                    .mapToInt(GroupDeclaration::shards)
                     .max()
                     .orElse(0);
             return new Request(
-                    new Declaration(group.name(), shards, group.traits(), 0), patienceNanos, deadlineNanos, reply);
+                    new GroupDeclaration(group.name(), shards, group.traits(), 0), patienceNanos, deadlineNanos, reply);
         }
     }
 
     private final CatalogueEditor editor;
     private final ReplicaSet replicas;
-    private final KnownTypes types;
+    private final KnownGroupTypes types;
     private final RandomGenerator random;
     private final AtomicInteger open = new AtomicInteger();
 
@@ -64,7 +64,7 @@ public final class GroupCreator {
 
     private boolean busy;
 
-    GroupCreator(CatalogueEditor editor, ReplicaSet replicas, KnownTypes types, RandomGenerator random) {
+    GroupCreator(CatalogueEditor editor, ReplicaSet replicas, KnownGroupTypes types, RandomGenerator random) {
         this.editor = editor;
         this.replicas = replicas;
         this.types = types;
@@ -72,10 +72,10 @@ public final class GroupCreator {
     }
 
     /** Creates a group unless it exists, and replies once a group with this name and type accepts commands. */
-    public void create(String name, String type, long deadlineNanos, Reply<Done> reply) {
-        Reply<Done> counted = editor.bounded(
+    public void create(String name, String type, long deadlineNanos, Reply<VoidResult> reply) {
+        Reply<VoidResult> counted = editor.bounded(
                 deadlineNanos,
-                Replies.of(
+                ReplyCallbacks.of(
                         done -> {
                             open.decrementAndGet();
                             reply.done(done);
@@ -85,24 +85,24 @@ public final class GroupCreator {
                             reply.failed(failure);
                         }));
         if (open.incrementAndGet() > MAX_WAITING) {
-            counted.failed(Replies.failure(
+            counted.failed(ReplyCallbacks.failure(
                     Failure.Kind.OVERLOADED, MAX_WAITING + " groups are being created already; wait for them"));
             return;
         }
         try {
             long leftNanos = deadlineNanos - editor.timing().nanoTime();
-            Declaration group = new Declaration(name, 0, NewGroups.traitsOf(type, types), 0);
+            GroupDeclaration group = new GroupDeclaration(name, 0, NewGroupPreconditions.traitsOf(type, types), 0);
             Request request =
                     new Request(group, deadlineNanos - leftNanos / 2, deadlineNanos - leftNanos / 20, counted);
             if (editor.state().has(name)) {
                 editor.catchUp(
                         editor.timing().nanoTime() + Math.min(editor.timing().electionNanos(), leftNanos / 4),
-                        Replies.of(current -> submit(request, 0), noMajority -> askExisting(request, 0)));
+                        ReplyCallbacks.of(current -> submit(request, 0), noMajority -> askExisting(request, 0)));
             } else {
                 submit(request, 0);
             }
         } catch (IllegalArgumentException e) {
-            counted.failed(Replies.refused(String.valueOf(e.getMessage())));
+            counted.failed(ReplyCallbacks.refused(String.valueOf(e.getMessage())));
         }
     }
 
@@ -113,12 +113,12 @@ public final class GroupCreator {
     private void askExisting(Request request, int shard) {
         List<GroupRow> rows = editor.state().all(request.group.name());
         boolean fits = shard < rows.size() && rows.get(shard).traits().conflict(request.group.traits()) == null;
-        Route route = fits ? replicas.routeTo(rows.get(shard)) : null;
+        LeaderRoute route = fits ? replicas.routeTo(rows.get(shard)) : null;
         if (route == null) {
             submit(request, 0);
             return;
         }
-        Reply<Done> reply = Replies.of(
+        Reply<VoidResult> reply = ReplyCallbacks.of(
                 done -> {
                     if (shard + 1 < rows.size()) {
                         editor.schedule(() -> askExisting(request, shard + 1), 0);
@@ -127,7 +127,7 @@ public final class GroupCreator {
                     }
                 },
                 failure -> submit(request, 0));
-        new Attempt<>(route, new AwaitLeaderTask(), request.patienceNanos, reply).begin();
+        new RetryingRequest<>(route, new AwaitLeaderTask(), request.patienceNanos, reply).begin();
     }
 
     private void submit(Request request, long delayNanos) {
@@ -155,7 +155,7 @@ public final class GroupCreator {
         editor.change(
                 nowNanos + Math.min(leftNanos, editor.timing().requestNanos()),
                 round::decide,
-                Replies.of(
+                ReplyCallbacks.of(
                         state -> endRound(round, request -> awaitLeader(request, state, 0)),
                         failure -> endRound(round, request -> request.reply.failed(failure))));
     }
@@ -173,12 +173,12 @@ public final class GroupCreator {
     private void awaitLeader(Request request, CatalogueState state, int shard) {
         List<String> names = request.group.groupNames();
         GroupRow row = state.group(names.get(shard));
-        Route route = row == null || state.conflict(request.group) != null ? null : replicas.routeTo(row);
+        LeaderRoute route = row == null || state.conflict(request.group) != null ? null : replicas.routeTo(row);
         if (route == null) {
             submit(request, editor.timing().tickNanos() / 10);
             return;
         }
-        Reply<Done> reply = Replies.of(
+        Reply<VoidResult> reply = ReplyCallbacks.of(
                 done -> {
                     if (shard + 1 < names.size()) {
                         editor.schedule(() -> awaitLeader(request, state, shard + 1), 0);
@@ -186,9 +186,9 @@ public final class GroupCreator {
                         request.reply.done(done);
                     }
                 },
-                failure -> request.reply.failed(Replies.failure(
+                failure -> request.reply.failed(ReplyCallbacks.failure(
                         Failure.Kind.UNKNOWN, "the group was recorded, but takes no commands: " + failure.text())));
-        new Attempt<>(route, new AwaitLeaderTask(), request.deadlineNanos, reply).begin();
+        new RetryingRequest<>(route, new AwaitLeaderTask(), request.deadlineNanos, reply).begin();
     }
 
     private final class Round {
@@ -206,19 +206,19 @@ public final class GroupCreator {
         }
 
         @Nullable
-        CatalogueCommand decide(CatalogueState state, Survey answers) {
-            Planner planner = new Planner(state, answers);
-            Map<String, Declaration> added = new LinkedHashMap<>();
+        CatalogueCommand decide(CatalogueState state, HostProfileSurvey answers) {
+            PlacementPlanner planner = new PlacementPlanner(state, answers);
+            Map<String, GroupDeclaration> added = new LinkedHashMap<>();
             Map<String, GroupLayout> layouts = new TreeMap<>();
             int groups = 0;
             requests.replaceAll(request -> request.asDeclared(answers));
             for (Iterator<Request> each = requests.iterator(); each.hasNext(); ) {
                 Request request = each.next();
-                Declaration group = request.group;
+                GroupDeclaration group = request.group;
                 try {
-                    NewGroups.requireAgreement(group, state, answers);
+                    NewGroupPreconditions.requireAgreement(group, state, answers);
                     if (!state.has(group.name()) && !added.containsKey(group.name()) && isFree(request, state)) {
-                        NewGroups.requireRoom(
+                        NewGroupPreconditions.requireRoom(
                                 state, (long) groups + group.groupNames().size());
                         int count = types.replicas().getOrDefault(group.traits().type(), 0);
                         Map<String, GroupLayout> placed = new TreeMap<>();
@@ -237,8 +237,8 @@ public final class GroupCreator {
                     String text = String.valueOf(e.getMessage());
                     request.reply.failed(
                             state.nextKey() == proposedKey
-                                    ? Replies.failure(Failure.Kind.UNKNOWN, text)
-                                    : Replies.refused(text));
+                                    ? ReplyCallbacks.failure(Failure.Kind.UNKNOWN, text)
+                                    : ReplyCallbacks.refused(text));
                 }
             }
             proposedKey = state.nextKey();
@@ -253,7 +253,7 @@ public final class GroupCreator {
         private boolean isFree(Request request, CatalogueState state) {
             boolean free = state.deletions().awaited(request.group.name()).isEmpty();
             if (!free && editor.timing().nanoTime() - request.patienceNanos >= 0) {
-                throw new IllegalArgumentException(NewGroups.notFree(request.group.name(), state));
+                throw new IllegalArgumentException(NewGroupPreconditions.notFree(request.group.name(), state));
             }
             return free;
         }

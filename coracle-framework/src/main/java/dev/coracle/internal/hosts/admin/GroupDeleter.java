@@ -1,14 +1,14 @@
 package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.DeletionReport;
-import dev.coracle.internal.base.Logging;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.effects.state.Message;
-import dev.coracle.internal.hosts.planner.Survey;
+import dev.coracle.internal.effects.state.MessagePayload;
+import dev.coracle.internal.hosts.planner.HostProfileSurvey;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -21,10 +21,10 @@ import org.slf4j.LoggerFactory;
 
 /** Deletes groups from the catalogue. Each host then stops and drops its replicas when it sees the change. */
 public final class GroupDeleter {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private final CatalogueEditor editor;
-    private final LeaderRequests leaders;
+    private final GroupLeaderTaskSender leaders;
     private final BooleanSupplier hasEffects;
 
     /**
@@ -32,7 +32,7 @@ public final class GroupDeleter {
      *
      * @param hasEffects whether any group in this cluster may have effects
      */
-    GroupDeleter(CatalogueEditor editor, LeaderRequests leaders, BooleanSupplier hasEffects) {
+    GroupDeleter(CatalogueEditor editor, GroupLeaderTaskSender leaders, BooleanSupplier hasEffects) {
         this.editor = editor;
         this.leaders = leaders;
         this.hasEffects = hasEffects;
@@ -81,7 +81,7 @@ public final class GroupDeleter {
                         var unused = decide(state, answers);
                         return null;
                     },
-                    Replies.onDone(reply, state -> {
+                    ReplyCallbacks.onDone(reply, state -> {
                         if (id == 0) {
                             awaitStops(editor.timing().tickNanos() / 50);
                             return;
@@ -95,7 +95,7 @@ public final class GroupDeleter {
             editor.change(
                     deadlineNanos,
                     this::decide,
-                    Replies.of(
+                    ReplyCallbacks.of(
                             state -> {
                                 warnOfDrops();
                                 awaitStops(editor.timing().tickNanos() / 50);
@@ -117,11 +117,11 @@ public final class GroupDeleter {
          */
         private void failInDoubt(Failure.Kind kind, String text) {
             List<String> losses = drain.report(true).lines();
-            reply.failed(Replies.failure(
+            reply.failed(ReplyCallbacks.failure(
                     kind,
                     losses.isEmpty()
                             ? text
-                            : text + ". If it is deleted: " + Message.shortened(String.join("; ", losses))));
+                            : text + ". If it is deleted: " + MessagePayload.shortened(String.join("; ", losses))));
         }
 
         private void warnOfDrops() {
@@ -129,7 +129,7 @@ public final class GroupDeleter {
         }
 
         @Nullable
-        CatalogueCommand decide(CatalogueState state, Survey answers) {
+        CatalogueCommand decide(CatalogueState state, HostProfileSurvey answers) {
             if (GroupNames.isGroup(name) && !GroupNames.setOf(name).equals(name)) {
                 throw new IllegalArgumentException(
                         "name: \"" + name + "\" is a shard, and only its whole set can be deleted");

@@ -2,26 +2,26 @@ package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.Caller;
 import dev.coracle.GroupRecovery;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Logging;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.Assignment;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.Founding;
+import dev.coracle.internal.catalogue.GroupRestorePlan;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.catalogue.Seed;
+import dev.coracle.internal.catalogue.SeedReplica;
 import dev.coracle.internal.directory.ClusterIds;
-import dev.coracle.internal.hosts.planner.Survey;
-import dev.coracle.internal.hosts.replicas.ReplicaFacts;
+import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.replicas.ReplicaRecoveryInfo;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
-import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
-import dev.coracle.internal.rpc.Receiver;
-import dev.coracle.internal.rpc.RecoveryCall;
+import dev.coracle.internal.rpc.ReceiverIdCheck;
+import dev.coracle.internal.rpc.RecoverGroupResponse;
+import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.node.Reply;
 import java.time.Duration;
 import java.util.Comparator;
@@ -37,23 +37,23 @@ import org.slf4j.LoggerFactory;
 
 /** Recreates a group that has lost its majority from its most up-to-date surviving replica. */
 public final class GroupRecoverer {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /** A safety margin that exceeds the number of terms that a survivor can start between its response and its stop. */
     private static final long TERM_MARGIN = 1000;
 
     private final long host;
     private final CatalogueEditor editor;
-    private final SurvivorCheck own;
-    private final GroupContacts contacts;
+    private final SurvivingReplicaVerifier own;
+    private final GroupAddressBook contacts;
     private final Caller caller;
     private final RandomGenerator random;
 
     GroupRecoverer(
             long host,
             CatalogueEditor editor,
-            SurvivorCheck own,
-            GroupContacts contacts,
+            SurvivingReplicaVerifier own,
+            GroupAddressBook contacts,
             Caller caller,
             RandomGenerator random) {
         this.host = host;
@@ -65,10 +65,10 @@ public final class GroupRecoverer {
     }
 
     /** Plans the recovery of a group, carries it out unless this is a dry run, and replies with the plan. */
-    public void recover(String group, boolean dryRun, long deadlineNanos, Reply<RecoveryCall> caller) {
-        Reply<RecoveryCall> reply = editor.bounded(deadlineNanos, caller);
+    public void recover(String group, boolean dryRun, long deadlineNanos, Reply<RecoverGroupResponse> caller) {
+        Reply<RecoverGroupResponse> reply = editor.bounded(deadlineNanos, caller);
         long leftNanos = deadlineNanos - editor.timing().nanoTime();
-        editor.catchUp(deadlineNanos - leftNanos / 2, Replies.onDone(reply, state -> {
+        editor.catchUp(deadlineNanos - leftNanos / 2, ReplyCallbacks.onDone(reply, state -> {
             Request request = new Request(group, dryRun);
             GroupRow row = state.group(group);
             CompletableFuture<?>[] answers = (row == null ? List.<Long>of() : row.hosts())
@@ -79,7 +79,7 @@ public final class GroupRecoverer {
                     .thenRun(() -> editor.change(
                             deadlineNanos,
                             request::decide,
-                            Replies.onDone(reply, changed -> reply.done(Objects.requireNonNull(request.plan)))));
+                            ReplyCallbacks.onDone(reply, changed -> reply.done(Objects.requireNonNull(request.plan)))));
         }));
     }
 
@@ -88,10 +88,10 @@ public final class GroupRecoverer {
         private final boolean dryRun;
 
         /** The replica facts by host ID, for the hosts that have responded. */
-        private final Map<Long, ReplicaFacts> facts = new ConcurrentSkipListMap<>();
+        private final Map<Long, ReplicaRecoveryInfo> facts = new ConcurrentSkipListMap<>();
 
         /** The recovery plan, or null until it is made. */
-        private @Nullable RecoveryCall plan;
+        private @Nullable RecoverGroupResponse plan;
 
         private long clusterId;
 
@@ -102,21 +102,22 @@ public final class GroupRecoverer {
 
         CompletableFuture<?> ask(long id, Duration timeout) {
             String address = Objects.requireNonNullElse(contacts.addressOf(id), "");
-            CompletableFuture<ReplicaFacts> answer = id == host
+            CompletableFuture<ReplicaRecoveryInfo> answer = id == host
                     ? own.factsOf(group, timeout.toNanos() / 2)
-                    : Calls.send(
+                    : RpcCalls.send(
                                     caller,
                                     0,
                                     address,
                                     CallKind.REPLICA_FACTS,
-                                    Receiver.append(new ByteWriter().text(group).int64(timeout.toNanos() / 2), id),
+                                    ReceiverIdCheck.append(
+                                            new ByteWriter().text(group).int64(timeout.toNanos() / 2), id),
                                     timeout)
-                            .thenApply(Calls.decoding(address, ReplicaFacts::decode));
+                            .thenApply(RpcCalls.decoding(address, ReplicaRecoveryInfo::decode));
             return answer.thenAccept(told -> facts.put(id, told)).exceptionally(silence -> null);
         }
 
         @Nullable
-        CatalogueCommand decide(CatalogueState state, Survey answers) {
+        CatalogueCommand decide(CatalogueState state, HostProfileSurvey answers) {
             GroupRow row = state.require(group);
             if (plan != null && row.clusterId() == clusterId) {
                 return null;
@@ -126,19 +127,20 @@ public final class GroupRecoverer {
             facts.keySet().retainAll(row.hosts());
             List<Long> lost = row.hosts().stream()
                     .filter(each -> !answers.members().contains(each)
-                            || facts.getOrDefault(each, ReplicaFacts.NONE).mayBeDamaged())
+                            || facts.getOrDefault(each, ReplicaRecoveryInfo.NONE)
+                                    .mayBeDamaged())
                     .toList();
             List<Long> silent = row.hosts().stream()
                     .filter(each -> !lost.contains(each) && !facts.containsKey(each))
                     .toList();
             long survivor = survivor(row, lost, answers);
-            ReplicaFacts best = Objects.requireNonNull(facts.get(survivor));
+            ReplicaRecoveryInfo best = Objects.requireNonNull(facts.get(survivor));
             requireNoMajority(row, best, lost, silent);
             if (!best.doubt().isEmpty()) {
-                throw new IllegalArgumentException(
-                        "the best replica of \"" + group + "\", on " + Ids.nameOf(survivor) + ", " + best.doubt());
+                throw new IllegalArgumentException("the best replica of \"" + group + "\", on "
+                        + MemberIds.nameOf(survivor) + ", " + best.doubt());
             }
-            plan = new RecoveryCall(
+            plan = new RecoverGroupResponse(
                     new GroupRecovery(group, survivor, best.last().index(), lost, silent),
                     best.last().term(),
                     best.source(),
@@ -151,16 +153,16 @@ public final class GroupRecoverer {
             return new CatalogueCommand.Found(List.of(), List.of(founding(row, survivor)), 0);
         }
 
-        private long survivor(GroupRow row, List<Long> lost, Survey answers) {
+        private long survivor(GroupRow row, List<Long> lost, HostProfileSurvey answers) {
             if (answers.leaderOf(row) != 0) {
                 throw new IllegalArgumentException(
-                        "\"" + group + "\" has a leader on " + Ids.nameOf(answers.leaderOf(row))
+                        "\"" + group + "\" has a leader on " + MemberIds.nameOf(answers.leaderOf(row))
                                 + ", and needs no recovery. Repair a replica that is damaged");
             }
             return facts.entrySet().stream()
                     .filter(told -> !lost.contains(told.getKey())
                             && told.getValue().last().index() > 0)
-                    .max(Map.Entry.comparingByValue(Comparator.<ReplicaFacts>comparingLong(
+                    .max(Map.Entry.comparingByValue(Comparator.<ReplicaRecoveryInfo>comparingLong(
                                     told -> told.last().term())
                             .thenComparingLong(told -> told.last().index())))
                     .map(Map.Entry::getKey)
@@ -175,7 +177,7 @@ public final class GroupRecoverer {
          * Refuses the recovery if the remaining replicas may still form a majority. An unreachable replica always
          * counts as a voter, since the survivor's configuration may be stale.
          */
-        private void requireNoMajority(GroupRow row, ReplicaFacts best, List<Long> lost, List<Long> silent) {
+        private void requireNoMajority(GroupRow row, ReplicaRecoveryInfo best, List<Long> lost, List<Long> silent) {
             List<Long> voters = best.voters().isEmpty() ? row.staying() : best.voters();
             List<Long> alive = row.replicas().stream()
                     .filter(replica -> !lost.contains(replica.host())
@@ -206,18 +208,19 @@ public final class GroupRecoverer {
                             lost.contains(told.getKey()) || told.getValue().lacksMajority(sound));
         }
 
-        private Founding founding(GroupRow row, long survivor) {
+        private GroupRestorePlan founding(GroupRow row, long survivor) {
             long term = Math.max(
                     facts.values().stream()
-                                    .mapToLong(ReplicaFacts::highestTerm)
+                                    .mapToLong(ReplicaRecoveryInfo::highestTerm)
                                     .max()
                                     .orElseThrow()
                             + TERM_MARGIN,
                     editor.timing().clock().timeMillis());
-            Seed seed = new Seed(Objects.requireNonNull(row.replicaOn(survivor)).key(), term);
-            Assignment assignment = row.assignment();
+            SeedReplica seed = new SeedReplica(
+                    Objects.requireNonNull(row.replicaOn(survivor)).key(), term);
+            ReplicaAssignment assignment = row.assignment();
             long memberId = (row.additions() + 1L) << Integer.SIZE | survivor;
-            return new Founding(
+            return new GroupRestorePlan(
                     group, row.clusterId(), clusterId, memberId, seed, assignment == null ? 0 : assignment.replicas());
         }
     }

@@ -1,16 +1,16 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
-import dev.coracle.internal.membership.RemoveTask;
-import dev.coracle.internal.request.Attempt;
-import dev.coracle.internal.request.Route;
+import dev.coracle.internal.membership.RemoveMemberTask;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
@@ -33,25 +33,25 @@ public final class ReplicaRepair {
     }
 
     /** Removes this host's replica from its group, and replies once the catalogue has forgotten the replica. */
-    public void repair(String group, long deadlineNanos, Reply<Done> caller) {
-        Reply<Done> reply = editor.bounded(deadlineNanos, caller);
+    public void repair(String group, long deadlineNanos, Reply<VoidResult> caller) {
+        Reply<VoidResult> reply = editor.bounded(deadlineNanos, caller);
         long leftNanos = deadlineNanos - editor.timing().nanoTime();
-        editor.catchUp(deadlineNanos - leftNanos / 2, Replies.onDone(reply, state -> {
+        editor.catchUp(deadlineNanos - leftNanos / 2, ReplyCallbacks.onDone(reply, state -> {
             GroupRow row = state.group(group);
             ReplicaRow replica = row == null ? null : row.replicaOn(host);
-            Route route = row == null ? null : replicas.routeTo(row);
+            LeaderRoute route = row == null ? null : replicas.routeTo(row);
             ReplicaSlot slot = replicas.slot(group);
             if (row == null || replica == null || route == null || slot == null) {
-                reply.failed(Replies.refused(Ids.nameOf(host) + " has no replica of that group"));
+                reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(host) + " has no replica of that group"));
                 return;
             }
             String refusal = refusal(slot, row);
             if (refusal != null) {
-                reply.failed(
-                        Replies.refused("the replica of \"" + group + "\" on " + Ids.nameOf(host) + " " + refusal));
+                reply.failed(ReplyCallbacks.refused(
+                        "the replica of \"" + group + "\" on " + MemberIds.nameOf(host) + " " + refusal));
                 return;
             }
-            Reply<Done> removal = Replies.of(
+            Reply<VoidResult> removal = ReplyCallbacks.of(
                     done -> awaitForgotten(group, replica, deadlineNanos, reply),
                     failure -> reply.failed(new Failure(
                             failure.kind(),
@@ -59,7 +59,9 @@ public final class ReplicaRepair {
                             "the replica may hold the last copy of a committed entry, since the others cannot remove it: "
                                     + row.namingHosts(failure.text())
                                     + ". Start them, or if a majority is lost, recover the group")));
-            new Attempt<>(route, new RemoveTask(replica.memberId()), deadlineNanos - leftNanos / 4, removal).begin();
+            new RetryingRequest<>(
+                            route, new RemoveMemberTask(replica.memberId()), deadlineNanos - leftNanos / 4, removal)
+                    .begin();
         }));
     }
 
@@ -74,10 +76,10 @@ public final class ReplicaRepair {
         return null;
     }
 
-    private void awaitForgotten(String group, ReplicaRow replica, long deadlineNanos, Reply<Done> reply) {
+    private void awaitForgotten(String group, ReplicaRow replica, long deadlineNanos, Reply<VoidResult> reply) {
         GroupRow row = editor.state().group(group);
         if (row == null || row.replicas().stream().noneMatch(each -> each.key() == replica.key())) {
-            reply.done(Done.DONE);
+            reply.done(VoidResult.DONE);
         } else if (deadlineNanos - editor.timing().nanoTime() > 0) {
             editor.schedule(
                     () -> awaitForgotten(group, replica, deadlineNanos, reply),

@@ -1,19 +1,19 @@
 package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.internal.backup.RestoreStep;
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueCommand.Found;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.Declaration;
-import dev.coracle.internal.catalogue.Founding;
+import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.GroupRestorePlan;
 import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.Seed;
+import dev.coracle.internal.catalogue.SeedReplica;
 import dev.coracle.internal.directory.ClusterIds;
-import dev.coracle.internal.hosts.planner.Planner;
-import dev.coracle.internal.hosts.planner.Survey;
-import dev.coracle.internal.hosts.replicas.KnownTypes;
+import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.planner.PlacementPlanner;
+import dev.coracle.internal.hosts.replicas.KnownGroupTypes;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.node.Reply;
 import java.util.HashMap;
@@ -33,10 +33,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RestorePlanner {
     private final CatalogueEditor editor;
-    private final KnownTypes types;
+    private final KnownGroupTypes types;
     private final RandomGenerator random;
 
-    RestorePlanner(CatalogueEditor editor, KnownTypes types, RandomGenerator random) {
+    RestorePlanner(CatalogueEditor editor, KnownGroupTypes types, RandomGenerator random) {
         this.editor = editor;
         this.types = types;
         this.random = random;
@@ -55,15 +55,15 @@ public final class RestorePlanner {
                     return new CatalogueCommand.Reserve(
                             state.nextKey(), request.groups().size());
                 },
-                Replies.onDone(reply, state -> reply.done(Objects.requireNonNull(plan.get()))));
+                ReplyCallbacks.onDone(reply, state -> reply.done(Objects.requireNonNull(plan.get()))));
     }
 
-    private Found plan(RestoreStep.Request request, CatalogueState state, Survey answers) {
-        List<Declaration> declarations = request.declarations().stream()
-                .map(wanted -> new Declaration(
+    private Found plan(RestoreStep.Request request, CatalogueState state, HostProfileSurvey answers) {
+        List<GroupDeclaration> declarations = request.declarations().stream()
+                .map(wanted -> new GroupDeclaration(
                         wanted.name(),
                         wanted.shards(),
-                        NewGroups.traitsOf(wanted.traits().type(), types),
+                        NewGroupPreconditions.traitsOf(wanted.traits().type(), types),
                         0))
                 .toList();
         Set<String> groups = Set.copyOf(request.groups());
@@ -74,10 +74,10 @@ public final class RestorePlanner {
             throw new IllegalArgumentException("\"" + replaced.get(0).name()
                     + "\" exists. Restore it under another name, or replace it, which loses its present state");
         }
-        NewGroups.requireRoom(state, groups.size() - replaced.size());
-        Planner planner = new Planner(state.without(replaced), answers);
-        Map<String, Founding> foundings = new HashMap<>();
-        for (Declaration declared : declarations) {
+        NewGroupPreconditions.requireRoom(state, groups.size() - replaced.size());
+        PlacementPlanner planner = new PlacementPlanner(state.without(replaced), answers);
+        Map<String, GroupRestorePlan> foundings = new HashMap<>();
+        for (GroupDeclaration declared : declarations) {
             requirePossible(declared, groups, state, answers);
             int replicas = types.replicas().getOrDefault(declared.traits().type(), 0);
             for (String group :
@@ -91,12 +91,12 @@ public final class RestorePlanner {
                 long key = state.nextKey() + foundings.size();
                 foundings.put(
                         group,
-                        new Founding(
+                        new GroupRestorePlan(
                                 group,
                                 old == null ? 0 : old.clusterId(),
                                 ClusterIds.restored(random.nextLong()),
                                 key << Integer.SIZE | host,
-                                new Seed(key, 0),
+                                new SeedReplica(key, 0),
                                 replicas));
             }
         }
@@ -112,10 +112,10 @@ public final class RestorePlanner {
     }
 
     private static void requirePossible(
-            Declaration declared, Set<String> groups, CatalogueState state, Survey answers) {
-        NewGroups.requireAgreement(declared, state, answers);
+            GroupDeclaration declared, Set<String> groups, CatalogueState state, HostProfileSurvey answers) {
+        NewGroupPreconditions.requireAgreement(declared, state, answers);
         if (!state.deletions().awaited(declared.name()).isEmpty()) {
-            throw new IllegalArgumentException(NewGroups.notFree(declared.name(), state));
+            throw new IllegalArgumentException(NewGroupPreconditions.notFree(declared.name(), state));
         }
         if (!state.has(declared.name()) && !groups.containsAll(declared.groupNames())) {
             throw new IllegalArgumentException("the set \"" + declared.name() + "\" does not exist, so all its "
@@ -130,7 +130,7 @@ public final class RestorePlanner {
      * Checks that the group's unreachable replicas, which cannot learn that they are replaced, are too few to keep the
      * old group running.
      */
-    private static void requireReachable(GroupRow row, Survey answers) {
+    private static void requireReachable(GroupRow row, HostProfileSurvey answers) {
         List<Long> silent =
                 row.hosts().stream().filter(answers.silent()::contains).toList();
         if (silent.size() > Math.max(0, row.staying().size() - 1) / 2) {
@@ -140,8 +140,8 @@ public final class RestorePlanner {
     }
 
     /** Records the restored groups in the catalogue, after their logs have been written. */
-    public void commit(Found plan, long deadlineNanos, Reply<Done> caller) {
-        Reply<Done> reply = editor.bounded(deadlineNanos, caller);
+    public void commit(Found plan, long deadlineNanos, Reply<VoidResult> caller) {
+        Reply<VoidResult> reply = editor.bounded(deadlineNanos, caller);
         editor.change(
                 deadlineNanos,
                 (state, answers) -> {
@@ -149,7 +149,7 @@ public final class RestorePlanner {
                             .allMatch(founding -> isDone(founding, state.group(founding.group())))) {
                         return null;
                     }
-                    for (Founding founding : plan.foundings()) {
+                    for (GroupRestorePlan founding : plan.foundings()) {
                         GroupRow row = state.group(founding.group());
                         if (!founding.fits(row) || !state.hosts().contains(founding.host())) {
                             throw new IllegalArgumentException("\"" + founding.group()
@@ -157,15 +157,15 @@ public final class RestorePlanner {
                         }
                         Optional.ofNullable(row).ifPresent(old -> requireReachable(old, answers));
                     }
-                    List<Declaration> added = plan.declarations().stream()
+                    List<GroupDeclaration> added = plan.declarations().stream()
                             .filter(declared -> !state.has(declared.name()))
                             .toList();
                     return new Found(added, plan.foundings(), plan.applicationVersion());
                 },
-                Replies.withoutResult(reply));
+                ReplyCallbacks.withoutResult(reply));
     }
 
-    private static boolean isDone(Founding founding, @Nullable GroupRow row) {
+    private static boolean isDone(GroupRestorePlan founding, @Nullable GroupRow row) {
         return row != null && row.clusterId() == founding.clusterId();
     }
 }

@@ -1,17 +1,17 @@
 package dev.coracle.internal.hosts.members;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.MembershipProtocol;
-import dev.coracle.internal.membership.Promotion;
-import dev.coracle.internal.request.Route;
-import dev.coracle.internal.request.TaskContext;
-import dev.coracle.internal.settings.Timing;
-import dev.coracle.internal.state.HashCheck;
-import dev.coracle.internal.state.Replica;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.DivergenceDetector;
+import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Bootstrap;
@@ -28,27 +28,27 @@ import org.jspecify.annotations.Nullable;
  * It reacts to events and does not poll.
  */
 public final class HostedMembership implements MembershipProtocol {
-    private final NodeSlot node;
-    private final Replica<?, ?> replica;
-    private final Supplier<@Nullable TaskContext> context;
-    private final Route route;
-    private final Promotion promotion;
+    private final RaftNodeHolder node;
+    private final ReplicatedState<?, ?> replica;
+    private final Supplier<@Nullable LeaderTaskContext> context;
+    private final LeaderRoute route;
+    private final LearnerPromoter promotion;
     private final World.Worker worker;
     private final MemberChanger changer;
-    private final LeaderClaim claim;
+    private final PreferredLeaderClaim claim;
 
     private volatile GroupRow row;
 
     public HostedMembership(
             GroupRow row,
-            NodeSlot node,
-            Replica<?, ?> replica,
-            Supplier<@Nullable TaskContext> context,
-            Route route,
-            Promotion promotion,
-            ChangeReports reports,
+            RaftNodeHolder node,
+            ReplicatedState<?, ?> replica,
+            Supplier<@Nullable LeaderTaskContext> context,
+            LeaderRoute route,
+            LearnerPromoter promotion,
+            ReplicaChangeReporter reports,
             World.Worker worker,
-            Timing timing) {
+            MemberTiming timing) {
         this.row = row;
         this.node = node;
         this.replica = replica;
@@ -57,7 +57,7 @@ public final class HostedMembership implements MembershipProtocol {
         this.promotion = promotion;
         this.worker = worker;
         changer = new MemberChanger(this::row, reports, worker, timing);
-        claim = new LeaderClaim(route, worker, timing);
+        claim = new PreferredLeaderClaim(route, worker, timing);
     }
 
     public GroupRow row() {
@@ -78,7 +78,8 @@ public final class HostedMembership implements MembershipProtocol {
         config.groupName(row.name())
                 .shareCommit(true)
                 .fastFailover(true)
-                .heartbeatNotes(new HashCheck(replica.hash(), node::id, replica::membership, replica.log()).sparse());
+                .heartbeatNotes(
+                        new DivergenceDetector(replica.hash(), node::id, replica::membership, replica.log()).sparse());
     }
 
     /** Starts the protocol once the Raft node is running. The preferred leader of a new group begins to campaign. */
@@ -90,7 +91,7 @@ public final class HostedMembership implements MembershipProtocol {
     }
 
     /** Returns a future that completes when this replica is a voter. */
-    public CompletableFuture<Done> promoted() {
+    public CompletableFuture<VoidResult> promoted() {
         return promotion.promoted();
     }
 
@@ -122,7 +123,7 @@ public final class HostedMembership implements MembershipProtocol {
     }
 
     private void check() {
-        TaskContext local = context.get();
+        LeaderTaskContext local = context.get();
         if (local == null || node.hasStopped()) {
             return;
         }
@@ -143,11 +144,11 @@ public final class HostedMembership implements MembershipProtocol {
      * leadership moved.
      */
     void balance(long deadlineNanos, Reply<Boolean> reply) {
-        TaskContext local = context.get();
+        LeaderTaskContext local = context.get();
         if (local == null) {
             reply.failed(node.notRunning());
         } else {
-            new LeaderMove(local, route, row.leaderOrder(), deadlineNanos, reply).begin();
+            new PreferredLeaderTransfer(local, route, row.leaderOrder(), deadlineNanos, reply).begin();
         }
     }
 }

@@ -1,17 +1,17 @@
 package dev.coracle.internal.hosts.members;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.membership.Reconfiguration;
+import dev.coracle.internal.membership.MembershipChangeRunner;
 import dev.coracle.internal.membership.RoleChangeTask;
-import dev.coracle.internal.request.TaskContext;
+import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.Calls;
-import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -24,14 +24,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out a group's {@link MemberPlan} while this replica is the leader, one membership change at a time. Runs on
+ * Carries out a group's {@link MembershipChangePlan} while this replica is the leader, one membership change at a time. Runs on
  * the replica's worker.
  */
 final class MemberChanger {
     private final Supplier<GroupRow> row;
-    private final ChangeReports reports;
+    private final ReplicaChangeReporter reports;
     private final World.Worker worker;
-    private final Timing timing;
+    private final MemberTiming timing;
 
     /** Whether this replica was the last known leader. */
     private boolean leading;
@@ -48,7 +48,7 @@ final class MemberChanger {
     /** The reason why the last change failed, or null if no change is left to make. */
     private volatile @Nullable String failure;
 
-    MemberChanger(Supplier<GroupRow> row, ChangeReports reports, World.Worker worker, Timing timing) {
+    MemberChanger(Supplier<GroupRow> row, ReplicaChangeReporter reports, World.Worker worker, MemberTiming timing) {
         this.row = row;
         this.reports = reports;
         this.worker = worker;
@@ -68,13 +68,13 @@ final class MemberChanger {
      * Starts the next membership change if one is needed. Called when the row, the members or the leader may have
      * changed.
      */
-    void check(TaskContext local) {
+    void check(LeaderTaskContext local) {
         if (busy) {
             return;
         }
         if (leading) {
             GroupRow current = row.get();
-            MemberPlan plan = MemberPlan.of(
+            MembershipChangePlan plan = MembershipChangePlan.of(
                     current, local.replica().membership(), local.node().id());
             reports.add(current, plan);
             busy = plan.changesMembers();
@@ -86,7 +86,7 @@ final class MemberChanger {
         }
         int turn = failures;
         long deadlineNanos = timing.requestDeadlineNanos();
-        Reply<Done> reply = Replies.of(
+        Reply<VoidResult> reply = ReplyCallbacks.of(
                 done -> worker.execute(() -> resume(local)), reason -> worker.execute(() -> onFailure(local, reason)));
         local.withMembership(deadlineNanos, reply, members -> change(local, members, turn, deadlineNanos, reply));
     }
@@ -95,11 +95,14 @@ final class MemberChanger {
      * Makes one membership change. Plans again first, since only now has the leader certainly applied the changes of
      * earlier leaders.
      */
-    private void change(TaskContext local, Membership members, int turn, long deadlineNanos, Reply<Done> reply) {
+    private void change(
+            LeaderTaskContext local, Membership members, int turn, long deadlineNanos, Reply<VoidResult> reply) {
         GroupRow current = row.get();
-        MemberPlan plan = MemberPlan.of(current, members, local.node().id());
+        MembershipChangePlan plan =
+                MembershipChangePlan.of(current, members, local.node().id());
         if (!plan.additions().isEmpty()) {
-            Reconfiguration.addLearner(local, plan.additions().get(0), members.configuration(), deadlineNanos, reply);
+            MembershipChangeRunner.addLearner(
+                    local, plan.additions().get(0), members.configuration(), deadlineNanos, reply);
         } else if (!plan.removals().isEmpty()) {
             long id = plan.removals().get(Math.floorMod(turn, plan.removals().size()));
             boolean votes = members.configuration().voters().contains(id);
@@ -107,8 +110,8 @@ final class MemberChanger {
             RoleChangeTask removal = new RoleChangeTask(
                     List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, id)),
                     new RoleChangeTask.Expected(
-                            Ids.sorted(members.configuration().voters()),
-                            Ids.sorted(members.configuration().learners())));
+                            MemberIds.sorted(members.configuration().voters()),
+                            MemberIds.sorted(members.configuration().learners())));
             afterProof(
                     local,
                     votes ? current.replicaOn(current.target()) : null,
@@ -116,7 +119,7 @@ final class MemberChanger {
                     reply,
                     () -> removal.perform(local, deadlineNanos, reply));
         } else {
-            reply.done(Done.DONE);
+            reply.done(VoidResult.DONE);
         }
     }
 
@@ -125,34 +128,38 @@ final class MemberChanger {
      * promotion, while the source is still healthy.
      */
     private void afterProof(
-            TaskContext local, @Nullable ReplicaRow target, long deadlineNanos, Reply<Done> reply, Runnable next) {
+            LeaderTaskContext local,
+            @Nullable ReplicaRow target,
+            long deadlineNanos,
+            Reply<VoidResult> reply,
+            Runnable next) {
         if (target == null || target.memberId() == local.node().id()) {
             next.run();
             return;
         }
         long nanos = Math.max(1, (deadlineNanos - timing.nanoTime()) / 2);
         String address = Objects.requireNonNullElse(local.contacts().addressOf(target.memberId()), "");
-        byte[] request =
-                Calls.awaitAppliedRequest(target.memberId(), local.node().view().commit(), nanos);
+        byte[] request = RpcCalls.awaitAppliedRequest(
+                target.memberId(), local.node().view().commit(), nanos);
         var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(nanos))
                 .whenComplete((applied, error) -> {
                     if (error == null) {
                         next.run();
                     } else {
-                        reply.failed(Replies.refused("the new replica on " + Ids.nameOf(target.host())
-                                + " does not keep up: " + Calls.text(error)));
+                        reply.failed(ReplyCallbacks.refused("the new replica on " + MemberIds.nameOf(target.host())
+                                + " does not keep up: " + RpcCalls.text(error)));
                     }
                 });
     }
 
-    private void onFailure(TaskContext local, Failure reason) {
+    private void onFailure(LeaderTaskContext local, Failure reason) {
         failure = reason.text();
         // Start with a short backoff, since early failures are mostly conflicts with a promotion.
         long delayNanos = timing.tickNanos() << Math.min(failures++, 4);
         worker.schedule(() -> resume(local), delayNanos);
     }
 
-    private void resume(TaskContext local) {
+    private void resume(LeaderTaskContext local) {
         busy = false;
         check(local);
     }

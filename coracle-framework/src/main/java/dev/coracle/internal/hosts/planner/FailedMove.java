@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.base.Ids;
+import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -12,7 +12,7 @@ import dev.coracle.internal.bytes.ByteWriter;
  */
 public record FailedMove(long group, long host, String reason, boolean recent) {
     String describe() {
-        return "a recent move to " + Ids.nameOf(host) + " has failed, and is tried again later: " + reason;
+        return "a recent move to " + MemberIds.nameOf(host) + " has failed, and is tried again later: " + reason;
     }
 
     void write(ByteWriter out) {

@@ -16,7 +16,7 @@ final class FailedMoves {
     private final Map<Long, List<FailedMove>> byGroup;
     private final Map<Long, List<FailedMove>> recentByHost;
 
-    FailedMoves(Survey survey) {
+    FailedMoves(HostProfileSurvey survey) {
         List<FailedMove> all = survey.failures();
         byGroup = all.stream().collect(Collectors.groupingBy(FailedMove::group));
         recentByHost = all.stream().filter(FailedMove::recent).collect(Collectors.groupingBy(FailedMove::host));

@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.planner;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupDeclaration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,8 +32,8 @@ public record HostProfile(
         String shortage,
         Set<Long> leading,
         Set<Long> stopped,
-        List<Declaration> declarations,
-        HostFigures figures,
+        List<GroupDeclaration> declarations,
+        HostResourceReport figures,
         Map<Long, String> zones,
         List<FailedMove> failures) {
     /** Creates a profile with only the fields that release 4d560711 sends. */
@@ -45,7 +45,7 @@ public record HostProfile(
             String shortage,
             Set<Long> leading,
             Set<Long> stopped,
-            List<Declaration> declarations) {
+            List<GroupDeclaration> declarations) {
         this(
                 id,
                 zone,
@@ -55,7 +55,7 @@ public record HostProfile(
                 leading,
                 stopped,
                 declarations,
-                HostFigures.UNKNOWN,
+                HostResourceReport.UNKNOWN,
                 Map.of(),
                 List.of());
     }
@@ -81,7 +81,7 @@ public record HostProfile(
         out.text(shortage)
                 .ids(new TreeSet<>(leading))
                 .ids(new TreeSet<>(stopped))
-                .list(declarations, Declaration::write);
+                .list(declarations, GroupDeclaration::write);
         figures.write(out);
         return writeZones(zones, out).list(failures, FailedMove::write).toByteArray();
     }
@@ -104,8 +104,8 @@ public record HostProfile(
                     in.text("shortage"),
                     Set.copyOf(in.ids("leading")),
                     Set.copyOf(in.ids("stopped")),
-                    in.list("declarations", Declaration::read),
-                    in.hasMore() ? HostFigures.read(in) : HostFigures.UNKNOWN,
+                    in.list("declarations", GroupDeclaration::read),
+                    in.hasMore() ? HostResourceReport.read(in) : HostResourceReport.UNKNOWN,
                     readZones(in),
                     in.hasMore() ? in.list("failures", FailedMove::read) : List.of());
         } catch (IllegalArgumentException e) {

@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.catalogue.Assignment;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaAssignment;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** Finds the zones whose loss would stop groups or the cluster, and zone settings that look like mistakes. */
-record ZoneRisks(CatalogueState state, Survey survey) {
+record ZoneRisks(CatalogueState state, HostProfileSurvey survey) {
     /** The smallest group that can survive the loss of a host. Smaller groups are not reported. */
     private static final int MIN_VOTERS = 3;
 
@@ -31,7 +31,7 @@ record ZoneRisks(CatalogueState state, Survey survey) {
         }
         neededByHosts().forEach(zone -> risks.put(zone, new ArrayList<>()));
         for (GroupRow row : state.groups().values()) {
-            Assignment assignment = row.assignment();
+            ReplicaAssignment assignment = row.assignment();
             int wanted = assignment == null ? state.hosts().size() : assignment.replicas();
             List<Long> voters = row.target() == 0 && row.staying().size() >= wanted
                     ? row.hosts(false)

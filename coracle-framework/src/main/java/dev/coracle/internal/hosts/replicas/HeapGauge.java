@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.World;
-import dev.coracle.internal.hosts.planner.Rooms;
+import dev.coracle.internal.hosts.planner.FreeCapacity;
 
 /** Measures a host's heap. Only {@link #isFull} excludes garbage, so no other figure may be the reason for a refusal. Thread-safe. */
 public record HeapGauge(World.Threads threads) {
@@ -26,7 +26,8 @@ public record HeapGauge(World.Threads threads) {
     /** Whether live objects exceed the limit. If the JVM's figures suggest so, this method forces a collection to make sure. */
     boolean isFull() {
         long usedBytes = usedBytes();
-        if (!exceeds(usedBytes, Rooms.MAX_HEAP_PERCENT) || !(exceeds(usedBytes, URGENT_PERCENT) || seemsFull())) {
+        if (!exceeds(usedBytes, FreeCapacity.MAX_HEAP_PERCENT)
+                || !(exceeds(usedBytes, URGENT_PERCENT) || seemsFull())) {
             return false;
         }
         threads.collectGarbage();
@@ -34,7 +35,7 @@ public record HeapGauge(World.Threads threads) {
     }
 
     private boolean seemsFull() {
-        return exceeds(liveBytes(), Rooms.MAX_HEAP_PERCENT);
+        return exceeds(liveBytes(), FreeCapacity.MAX_HEAP_PERCENT);
     }
 
     private boolean exceeds(long bytes, int percent) {

@@ -6,19 +6,19 @@ import dev.coracle.MemberActivity;
 import dev.coracle.RaftStatus;
 import dev.coracle.Usage;
 import dev.coracle.World;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.hosts.root.MissingCopies;
-import dev.coracle.internal.hosts.root.Placement;
+import dev.coracle.internal.hosts.root.HostPlacementServices;
+import dev.coracle.internal.hosts.root.LostReplicaReadinessGate;
 import dev.coracle.internal.hosts.root.ReplicaSurvey;
-import dev.coracle.internal.local.GroupContacts;
-import dev.coracle.internal.settings.Timing;
-import dev.coracle.internal.status.HostedGroups;
-import dev.coracle.internal.status.LocalStatus;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.status.HostedGroupsStatus;
+import dev.coracle.internal.status.MemberStatusProvider;
 import dev.coracle.internal.status.ReplicaReport;
-import dev.coracle.internal.status.Symptoms;
+import dev.coracle.internal.status.WarningClassifier;
 import dev.coracle.node.Reply;
 import dev.coracle.node.text.Phrase;
 import java.util.List;
@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  * Adds the state of a host's groups to the host's status and readiness. The replicas are queried only when a status is
  * requested, so an idle host does no work. Thread-safe.
  */
-public final class HostHealth implements HostedGroups {
+public final class HostHealth implements HostedGroupsStatus {
     /** How long to wait for the replicas' status. It is below the one-second timeout of health probes. */
     private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 
@@ -51,14 +51,14 @@ public final class HostHealth implements HostedGroups {
 
     private final long host;
     private final Supplier<CatalogueState> catalogue;
-    private final MissingCopies copies;
-    private final Placement placement;
+    private final LostReplicaReadinessGate copies;
+    private final HostPlacementServices placement;
     private final ReplicaSet replicas;
-    private final GroupReports reports;
+    private final ReplicaStatusCollector reports;
     private final ReplicaSurvey survey;
-    private final Timing timing;
-    private final StartReadiness readiness;
-    private volatile GroupSummary latest;
+    private final MemberTiming timing;
+    private final HostStartupReadiness readiness;
+    private volatile ReplicaStatusSummary latest;
     private volatile long startNanos;
 
     /** The other hosts' latest reports. Empty unless this host's start has needed them and is still in progress. */
@@ -72,12 +72,12 @@ public final class HostHealth implements HostedGroups {
     public HostHealth(
             long host,
             Supplier<CatalogueState> catalogue,
-            MissingCopies copies,
-            Placement placement,
+            LostReplicaReadinessGate copies,
+            HostPlacementServices placement,
             ReplicaSet replicas,
-            GroupReports reports,
+            ReplicaStatusCollector reports,
             ReplicaSurvey survey,
-            Timing timing,
+            MemberTiming timing,
             long patienceNanos) {
         this.host = host;
         this.catalogue = catalogue;
@@ -87,33 +87,33 @@ public final class HostHealth implements HostedGroups {
         this.reports = reports;
         this.survey = survey;
         this.timing = timing;
-        readiness = new StartReadiness(host, patienceNanos, this::otherReplicas);
-        latest = new GroupSummary(host, List.of(), 0);
+        readiness = new HostStartupReadiness(host, patienceNanos, this::otherReplicas);
+        latest = new ReplicaStatusSummary(host, List.of(), 0);
     }
 
     /**
      * Polls the status until the host is first ready, so that readiness does not depend on when others request the
      * status.
      */
-    public void watchStart(LocalStatus root, World.Worker worker) {
+    public void watchStart(MemberStatusProvider root, World.Worker worker) {
         startNanos = timing.nanoTime();
         askUntilReady(root, worker);
     }
 
-    private void askUntilReady(LocalStatus root, World.Worker worker) {
+    private void askUntilReady(MemberStatusProvider root, World.Worker worker) {
         if (readiness.isReady()) {
             otherHosts = NO_ANSWERS;
             return;
         }
         Runnable again = () -> worker.schedule(() -> askUntilReady(root, worker), timing.electionNanos());
-        Runnable ask = () ->
-                root.status(timing.requestDeadlineNanos(), Replies.of(status -> again.run(), failure -> again.run()));
+        Runnable ask = () -> root.status(
+                timing.requestDeadlineNanos(), ReplyCallbacks.of(status -> again.run(), failure -> again.run()));
         if (readiness.needsSurvey()) {
             List<Long> others = catalogue.get().groups().values().stream()
                     .flatMap(this::otherHostsOf)
                     .distinct()
                     .toList();
-            var unused = survey.ask(others, GroupContacts.TIMEOUT).thenAccept(answers -> {
+            var unused = survey.ask(others, GroupAddressBook.TIMEOUT).thenAccept(answers -> {
                 otherHosts = answers;
                 worker.execute(ask);
             });
@@ -147,10 +147,11 @@ public final class HostHealth implements HostedGroups {
         int elsewhere = replicas.slots().size() - own.size();
         var unused = reports.ask(own, nowNanos + Math.min(SAMPLE_NANOS, deadlineNanos - nowNanos))
                 .thenAccept(samples -> {
-                    GroupSummary summary = new GroupSummary(host, samples, elsewhere);
+                    ReplicaStatusSummary summary = new ReplicaStatusSummary(host, samples, elsewhere);
                     latest = summary;
-                    boolean servesAlone = Symptoms.hearsNoLeader(root.activity().unreadyReason())
-                            && samples.stream().anyMatch(sample -> sample.isCaughtUp(host));
+                    boolean servesAlone =
+                            WarningClassifier.hearsNoLeader(root.activity().unreadyReason())
+                                    && samples.stream().anyMatch(sample -> sample.isCaughtUp(host));
                     List<String> warnings = Stream.of(
                                     servesAlone ? List.of(SERVES_ALONE) : List.<String>of(),
                                     root.warnings(),
@@ -164,7 +165,11 @@ public final class HostHealth implements HostedGroups {
     }
 
     private String unreadyReason(
-            RaftStatus root, boolean servesAlone, String missing, CatalogueState state, List<ReplicaSample> samples) {
+            RaftStatus root,
+            boolean servesAlone,
+            String missing,
+            CatalogueState state,
+            List<ReplicaStatusSample> samples) {
         boolean hasJustStarted =
                 !readiness.isReady() && timing.nanoTime() - startNanos < CONFIRMATION_TIMEOUTS * timing.electionNanos();
         if (!root.isReady() && (!servesAlone || hasJustStarted)) {

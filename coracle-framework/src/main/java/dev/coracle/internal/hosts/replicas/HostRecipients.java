@@ -2,9 +2,9 @@ package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.effects.leader.Recipients;
+import dev.coracle.internal.effects.leader.RecipientDirectory;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
-import dev.coracle.internal.request.Route;
+import dev.coracle.internal.request.LeaderRoute;
 import dev.coracle.node.Reply;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -12,10 +12,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Resolves a host's groups as the recipients of each other's messages. Thread-safe. */
-final class HostRecipients implements Recipients {
-    private final Function<GroupRow, @Nullable Route> routes;
+final class HostRecipients implements RecipientDirectory {
+    private final Function<GroupRow, @Nullable LeaderRoute> routes;
     private final LongSupplier clusterId;
-    private final KnownTypes types;
+    private final KnownGroupTypes types;
     private final CatalogueEditor editor;
     private final BooleanSupplier mayDelete;
 
@@ -23,9 +23,9 @@ final class HostRecipients implements Recipients {
     private volatile CatalogueState catalogue = CatalogueState.EMPTY;
 
     HostRecipients(
-            Function<GroupRow, @Nullable Route> routes,
+            Function<GroupRow, @Nullable LeaderRoute> routes,
             LongSupplier clusterId,
-            KnownTypes types,
+            KnownGroupTypes types,
             CatalogueEditor editor,
             BooleanSupplier mayDelete) {
         this.routes = routes;
@@ -65,7 +65,7 @@ final class HostRecipients implements Recipients {
     }
 
     @Override
-    public @Nullable Route routeTo(GroupRow group) {
+    public @Nullable LeaderRoute routeTo(GroupRow group) {
         return routes.apply(group);
     }
 }

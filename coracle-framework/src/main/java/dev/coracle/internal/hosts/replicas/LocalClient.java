@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.version.VersionGate;
 
 /**
@@ -8,4 +8,4 @@ import dev.coracle.internal.version.VersionGate;
  *
  * @param nonce a random number for session IDs; within a group, the log index makes them unique
  */
-public record LocalClient(PendingRequests requests, VersionGate gate, long nonce) {}
+public record LocalClient(PendingRequestTracker requests, VersionGate gate, long nonce) {}

@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.replicas;
 import dev.coracle.RaftException;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.node.Failure;
 import java.util.concurrent.CompletableFuture;
@@ -50,6 +50,6 @@ public final class PendingReplica<C, R extends @Nullable Object, S extends State
                 .exception(
                         root.node().hasStopped()
                                 ? root.node().notRunning()
-                                : Replies.failure(Failure.Kind.NO_LEADER, whyNotRunning.get()));
+                                : ReplyCallbacks.failure(Failure.Kind.NO_LEADER, whyNotRunning.get()));
     }
 }

@@ -1,15 +1,15 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.backup.LastBackup;
+import dev.coracle.internal.backup.LastBackupTracker;
 import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.effects.leader.Recipients;
-import dev.coracle.internal.local.Endpoint;
-import dev.coracle.internal.local.GroupContacts;
+import dev.coracle.internal.effects.leader.RecipientDirectory;
+import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
+import dev.coracle.internal.local.LateBoundNetwork;
 import dev.coracle.internal.member.GroupContext;
 import dev.coracle.internal.membership.MembershipProtocol;
-import dev.coracle.internal.request.NewcomerCheck;
+import dev.coracle.internal.request.NewMemberCompatibilityCheck;
 import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.version.RequireVersionTask;
 import dev.coracle.node.Transport;
@@ -33,11 +33,11 @@ record ReplicaContext(
         Supplier<MembershipProtocol> assembled,
         RandomGenerator random,
         GroupStorage storage,
-        GroupContacts contacts,
-        Endpoint network,
+        GroupAddressBook contacts,
+        LateBoundNetwork network,
         ResultDecoder results,
         ReplicaVersions versions,
-        Recipients recipients)
+        RecipientDirectory recipients)
         implements GroupContext {
     @Override
     public MembershipProtocol protocol() {
@@ -65,8 +65,8 @@ record ReplicaContext(
     }
 
     @Override
-    public NewcomerCheck newcomers() {
-        return NewcomerCheck.NONE;
+    public NewMemberCompatibilityCheck newcomers() {
+        return NewMemberCompatibilityCheck.NONE;
     }
 
     @Override
@@ -85,7 +85,7 @@ record ReplicaContext(
     }
 
     @Override
-    public LastBackup lastBackup() {
+    public LastBackupTracker lastBackup() {
         return root.lastBackup();
     }
 

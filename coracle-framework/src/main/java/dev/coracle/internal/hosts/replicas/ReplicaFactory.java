@@ -5,42 +5,42 @@ import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.base.Kinds;
-import dev.coracle.internal.base.Logging;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.effects.leader.Recipients;
+import dev.coracle.internal.effects.leader.RecipientDirectory;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.hosts.members.HostedMembership;
-import dev.coracle.internal.hosts.root.Placement;
-import dev.coracle.internal.local.Endpoint;
-import dev.coracle.internal.local.Lifecycle;
-import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.hosts.root.HostPlacementServices;
+import dev.coracle.internal.local.LateBoundNetwork;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.member.GroupContext;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
-import dev.coracle.internal.member.NodeStart;
+import dev.coracle.internal.member.NodeStarter;
 import dev.coracle.internal.membership.MembershipProtocol;
-import dev.coracle.internal.request.ApplicationQueue;
-import dev.coracle.internal.request.ForeignLeaders;
-import dev.coracle.internal.request.ParkedAttempts;
-import dev.coracle.internal.request.PendingRequests;
+import dev.coracle.internal.request.CodecTaskQueue;
+import dev.coracle.internal.request.ForeignLeaderForwarder;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.ParkedRequests;
+import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.request.RequestTraces;
 import dev.coracle.internal.request.ResultDecoder;
-import dev.coracle.internal.request.Route;
-import dev.coracle.internal.route.Peers;
+import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RemoteRoute;
-import dev.coracle.internal.route.Sender;
-import dev.coracle.internal.settings.EntryName;
+import dev.coracle.internal.route.SenderContext;
+import dev.coracle.internal.settings.ClusterEntryId;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.HostBudgets;
-import dev.coracle.internal.settings.Settings;
-import dev.coracle.internal.settings.TypeSettings;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.Membership;
-import dev.coracle.internal.state.NativeFormat;
+import dev.coracle.internal.state.NativeLogFormat;
 import dev.coracle.internal.version.VersionGate;
 import dev.coracle.node.Clock;
 import dev.coracle.node.StorageException;
@@ -59,26 +59,26 @@ import org.slf4j.LoggerFactory;
 
 /** Assembles and starts replicas, using the host's shared threads, storage and network. Thread-safe. */
 public final class ReplicaFactory {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    private final Settings<?, ?, ?> host;
+    private final MemberConfiguration<?, ?, ?> host;
     private final GroupContext root;
     private final VersionGate rootGate;
-    private final Lifecycle rootLifecycle;
+    private final MemberLifecycle rootLifecycle;
     private final RequestTimer timer;
     private final Clock clock;
-    private final Endpoint network;
-    private final Placement placement;
-    private final HostFiles files;
+    private final LateBoundNetwork network;
+    private final HostPlacementServices placement;
+    private final SharedReplicaFiles files;
     private final HeapGauge heap;
     private final World.Pools pools;
     private final HostBudgets budgets;
     private final Consumer<GroupEngine<?, ?, ?>> onReplicaStarted;
 
     /** The other hosts, shared by this host's clients for all groups. */
-    private final Peers peers;
+    private final MonitoredPeerRegistry peers;
 
-    private final ApplyGuard guard = new ApplyGuard();
+    private final ApplyDeadlockGuard guard = new ApplyDeadlockGuard();
 
     /**
      * The dispatcher for all groups that have no threads of their own, so that one task can complete the futures of
@@ -95,12 +95,12 @@ public final class ReplicaFactory {
      * @param host the host's settings, including the skipped entries of all groups
      */
     public ReplicaFactory(
-            Settings<?, ?, ?> host,
+            MemberConfiguration<?, ?, ?> host,
             GroupEngine<?, ?, ?> rootGroup,
             MemberResources rootResources,
-            Endpoint network,
-            Placement placement,
-            HostFiles files,
+            LateBoundNetwork network,
+            HostPlacementServices placement,
+            SharedReplicaFiles files,
             HeapGauge heap,
             World.Pools pools,
             HostBudgets budgets,
@@ -122,8 +122,9 @@ public final class ReplicaFactory {
         // Use reserved threads, since these also serve groups that must not wait for the state machine pool.
         World.Threads shared = pools.forGroup("callbacks", true);
         sharedCallbacks = newCallbacks(shared);
-        peers = new Peers(
-                Sender.of(rootGroup.node(), timer, rootResources.timing, host.repeatLostQueries, shared.codecs()),
+        peers = new MonitoredPeerRegistry(
+                SenderContext.of(
+                        rootGroup.node(), timer, rootResources.timing, host.repeatLostQueries, shared.codecs()),
                 network);
         guard.protect(rootGroup.callbacks());
     }
@@ -137,18 +138,18 @@ public final class ReplicaFactory {
      *
      * @param type the group's type, or null if this host does not have it
      */
-    GroupThreads threadsOf(String group, @Nullable TypeSettings<?, ?, ?> type) {
+    GroupThreads threadsOf(String group, @Nullable GroupTypeSettings<?, ?, ?> type) {
         boolean reserved = type != null && type.ownApplier();
         if (type != null && type.isService()) {
             World.Threads own = pools.forGroup(group, reserved).reserved();
             return new GroupThreads(
-                    own, guard.protect(new CallbackDispatcher(own, null)), new ApplicationQueue(own.codecs(), timer));
+                    own, guard.protect(new CallbackDispatcher(own, null)), new CodecTaskQueue(own.codecs(), timer));
         }
         World.Threads threads = pools.forGroup(group, reserved);
         return new GroupThreads(
                 threads,
                 reserved ? newCallbacks(threads) : sharedCallbacks,
-                new ApplicationQueue(threads.codecs(), timer));
+                new CodecTaskQueue(threads.codecs(), timer));
     }
 
     /**
@@ -156,7 +157,7 @@ public final class ReplicaFactory {
      * group later.
      */
     void warnOfStraySkips(CatalogueState state) {
-        for (EntryName entry : host.skippedEntries) {
+        for (ClusterEntryId entry : host.skippedEntries) {
             if (state.groups().values().stream().noneMatch(row -> row.clusterId() == entry.clusterId())) {
                 LOG.warn(
                         "{}: {} names no group that this host has recorded; compare it with the error",
@@ -173,9 +174,9 @@ public final class ReplicaFactory {
     <C, R extends @Nullable Object, S extends StateMachine<C, R>> StartedReplica start(
             GroupRow row,
             ReplicaRow placed,
-            Settings<C, R, S> settings,
+            MemberConfiguration<C, R, S> settings,
             GroupThreads threads,
-            Recipients recipients,
+            RecipientDirectory recipients,
             BooleanSupplier inTransit) {
         settings.applied = pools.observe(
                 new World.Replica(
@@ -188,7 +189,7 @@ public final class ReplicaFactory {
         ReplicaStorage storage = new ReplicaStorage(files, row, placed, settings.applied);
         MemberResources resources =
                 new MemberResources(settings, threads.threads(), clock, threads.callbacks(), row.name(), () -> {});
-        Lifecycle lifecycle = resources.lifecycle;
+        MemberLifecycle lifecycle = resources.lifecycle;
         var unusedStop = lifecycle.stopped().thenAccept(this::stopHostIfOutdated);
         try {
             AtomicReference<@Nullable MembershipProtocol> assembled = new AtomicReference<>();
@@ -201,12 +202,13 @@ public final class ReplicaFactory {
                     recipients,
                     () -> Objects.requireNonNull(assembled.get()));
             GroupEngine<C, R, S> engine =
-                    new GroupEngine<>(settings, resources, new NodeSlot(placed.memberId(), lifecycle), context);
+                    new GroupEngine<>(settings, resources, new RaftNodeHolder(placed.memberId(), lifecycle), context);
             HostedMembership protocol = placement.protocol(row, engine, resources);
             assembled.set(protocol);
             guard.watch(engine.replica().tracker());
-            if (ArrivalGuard.isNeeded(row, placed, files)) {
-                ArrivalGuard arrival = new ArrivalGuard(placed, settings.isOnDisk(), lifecycle, heap, files);
+            if (IncomingReplicaGuard.isNeeded(row, placed, files)) {
+                IncomingReplicaGuard arrival =
+                        new IncomingReplicaGuard(placed, settings.isOnDisk(), lifecycle, heap, files);
                 engine.replica().footprint().setListener(arrival);
                 engine.transfers().reception().onStep(arrival::checkDisk);
             }
@@ -216,9 +218,11 @@ public final class ReplicaFactory {
                 var unused = lifecycle.stopped().thenRun(share::close);
                 engine.replica().onSessions(new SessionTrimmer(engine.node(), share, resources.timing)::onChange);
             }
-            NodeStart nodeStart = engine.prepare();
+            NodeStarter nodeStart = engine.prepare();
             engine.replica()
-                    .begin(Membership.requiring(Version.ofHosts(settings.isOnDisk())), engine.observer()::onMembership);
+                    .begin(
+                            Membership.requiring(CompatibilityVersion.ofHosts(settings.isOnDisk())),
+                            engine.observer()::onMembership);
             context.network()
                     .set(network.get()
                             .attach(
@@ -226,7 +230,7 @@ public final class ReplicaFactory {
                                     placed.memberId(),
                                     row.clusterId(),
                                     engine.transfers(),
-                                    new ReplicaCalls(engine.calls(), engine.node(), threads.queue(), inTransit)));
+                                    new ReplicaCallHandler(engine.calls(), engine.node(), threads.queue(), inTransit)));
             nodeStart.run(false);
             protocol.start();
             onReplicaStarted.accept(engine);
@@ -255,27 +259,28 @@ public final class ReplicaFactory {
     private ReplicaContext newContext(
             GroupRow row,
             ReplicaRow placed,
-            Settings<?, ?, ?> settings,
+            MemberConfiguration<?, ?, ?> settings,
             ReplicaStorage storage,
-            ApplicationQueue queue,
-            Recipients recipients,
+            CodecTaskQueue queue,
+            RecipientDirectory recipients,
             Supplier<MembershipProtocol> protocol) {
         GroupIdentity hosts = root.identity();
-        Endpoint view = new Endpoint();
+        LateBoundNetwork view = new LateBoundNetwork();
         return new ReplicaContext(
                 root,
                 new GroupIdentity(
                         Dialect.NATIVE,
                         row.clusterId(),
                         hosts.clusterName(),
-                        Kinds.moreSpecific(settings.kind, row.traits().kind()),
+                        ClusterKinds.moreSpecific(settings.kind, row.traits().kind()),
                         placed.memberId(),
                         hosts.incarnation()),
-                new GroupContext.DialectRules(NativeFormat.INSTANCE, placement.rules(row), ForeignLeaders.NONE),
+                new GroupContext.DialectRules(
+                        NativeLogFormat.INSTANCE, placement.rules(row), ForeignLeaderForwarder.NONE),
                 protocol,
                 newRandom(),
                 storage,
-                new ReplicaContacts(root.contacts(), row),
+                new ReplicaAddressBook(root.contacts(), row),
                 view,
                 ResultDecoder.in(queue, clock),
                 new ReplicaVersions(settings.version(), root.versions(), rootGate),
@@ -283,24 +288,24 @@ public final class ReplicaFactory {
     }
 
     /** Creates a route from this host to a group's leader. */
-    Route newRoute(ReplicaSlot slot, NodeSlot rootNode) {
-        ParkedAttempts parked = new ParkedAttempts();
+    LeaderRoute newRoute(ReplicaSlot slot, RaftNodeHolder rootNode) {
+        ParkedRequests parked = new ParkedRequests();
         return new RemoteRoute(
                 peers.sender,
-                new OwnLocator(slot, rootNode.id(), root.contacts(), peers, parked),
+                new LocalClientLocator(slot, rootNode.id(), root.contacts(), peers, parked),
                 parked,
                 ResultDecoder.in(slot.threads().queue(), clock),
                 RemoteRoute.Limit.NONE);
     }
 
     /** Creates the components of this host's client for a group. */
-    LocalClient newClient(ReplicaSlot slot, Settings<?, ?, ?> type, NodeSlot rootNode) {
-        Route route = newRoute(slot, rootNode);
+    LocalClient newClient(ReplicaSlot slot, MemberConfiguration<?, ?, ?> type, RaftNodeHolder rootNode) {
+        LeaderRoute route = newRoute(slot, rootNode);
         return new LocalClient(
-                new PendingRequests(
-                        new OwnOrigin(route, slot, rootNode),
+                new PendingRequestTracker(
+                        new LocalClientRequestOrigin(route, slot, rootNode),
                         Math.max(type.maxPendingBytes, host.maxPendingBytes),
-                        host.budgets.openPending(type.maxEntryBytes + PendingRequests.REQUEST_OVERHEAD_BYTES),
+                        host.budgets.openPending(type.maxEntryBytes + PendingRequestTracker.REQUEST_OVERHEAD_BYTES),
                         host.requestTimeout,
                         new RequestTraces(type.requestObserverOr(host.requestObserver), slot.name())),
                 VersionGate.ofClient(route, () -> 0),
@@ -313,7 +318,7 @@ public final class ReplicaFactory {
     }
 
     /** Returns whether the cluster of hosts requires at least the given version. */
-    boolean requires(Version version) {
+    boolean requires(CompatibilityVersion version) {
         return root.versions().required().covers(version);
     }
 

@@ -1,22 +1,22 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StopReason;
-import dev.coracle.internal.backup.CutSource;
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Logging;
+import dev.coracle.internal.backup.ConsistentBackupSource;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.CatalogueCommand.Dropped;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.Deletion;
-import dev.coracle.internal.catalogue.Deletions;
+import dev.coracle.internal.catalogue.DeletedGroups;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.PendingGroupDeletion;
 import dev.coracle.internal.catalogue.ReplicaRow;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
-import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.member.GroupEngine;
-import dev.coracle.internal.request.Route;
-import dev.coracle.internal.settings.TypeSettings;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.node.StorageException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -38,13 +38,13 @@ import org.slf4j.LoggerFactory;
 
 /** Holds a {@link ReplicaSlot} for each group that this host declares or that the catalogue records. Thread-safe. */
 public final class ReplicaSet {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    private final NodeSlot root;
+    private final RaftNodeHolder root;
     private final ReplicaFactory factory;
-    private final HostFiles files;
+    private final SharedReplicaFiles files;
     private final HostRecipients recipients;
-    private final KnownTypes types;
+    private final KnownGroupTypes types;
     private final Consumer<Dropped.Stop> reports;
 
     /** All slots, by group name. Modified only while synchronized, like the two maps below. */
@@ -70,10 +70,10 @@ public final class ReplicaSet {
 
     /** Creates the slots of the declared groups. */
     public ReplicaSet(
-            NodeSlot root,
+            RaftNodeHolder root,
             ReplicaFactory factory,
-            HostFiles files,
-            KnownTypes types,
+            SharedReplicaFiles files,
+            KnownGroupTypes types,
             CatalogueEditor editor,
             Consumer<Dropped.Stop> reports) {
         this.root = root;
@@ -82,11 +82,15 @@ public final class ReplicaSet {
         this.types = types;
         this.reports = reports;
         recipients = new HostRecipients(
-                this::routeTo, factory::clusterId, types, editor, () -> factory.requires(Version.PLACEMENT));
+                this::routeTo,
+                factory::clusterId,
+                types,
+                editor,
+                () -> factory.requires(CompatibilityVersion.PLACEMENT));
         types.plans().forEach((name, plan) -> own.put(name, newSlot(name, plan)));
     }
 
-    private ReplicaSlot newSlot(String name, @Nullable GroupPlan plan) {
+    private ReplicaSlot newSlot(String name, @Nullable ReplicaStartSettings plan) {
         ReplicaSlot slot = new ReplicaSlot(name, root.id(), plan, factory, files, recipients);
         slots.put(name, slot);
         return slot;
@@ -142,7 +146,7 @@ public final class ReplicaSet {
 
     private void follow(String name, @Nullable GroupRow row) {
         ReplicaSlot slot = slots.get(name);
-        GroupPlan declared = types.plans().get(name);
+        ReplicaStartSettings declared = types.plans().get(name);
         if (slot == null && (row != null || declared != null)) {
             slot = newSlot(name, declared == null ? types.planFor(Objects.requireNonNull(row)) : declared);
         }
@@ -160,9 +164,9 @@ public final class ReplicaSet {
      * Reports to the catalogue when replicas of deleted groups have stopped. One that has not run since this host
      * started is reported immediately.
      */
-    private void reportDrops(Deletions deletions, Map<Long, CompletableFuture<List<Long>>> downs) {
+    private void reportDrops(DeletedGroups deletions, Map<Long, CompletableFuture<List<Long>>> downs) {
         Set<Long> awaited = new HashSet<>();
-        for (Deletion deletion : deletions.pending().values()) {
+        for (PendingGroupDeletion deletion : deletions.pending().values()) {
             long id = deletion.row().id();
             if (deletion.awaited().contains(root.id()) && awaited.add(id) && reported.add(id)) {
                 var unused = downs.getOrDefault(id, CompletableFuture.completedFuture(List.of()))
@@ -177,7 +181,7 @@ public final class ReplicaSet {
      * Returns this host's route to a group's leader, or null if the host has not processed the group's row yet, or the
      * group is deleted.
      */
-    public @Nullable Route routeTo(GroupRow group) {
+    public @Nullable LeaderRoute routeTo(GroupRow group) {
         ReplicaSlot slot = slots.get(group.name());
         GroupRow row = slot == null ? null : slot.row();
         return slot == null || row == null || row.id() != group.id()
@@ -219,7 +223,7 @@ public final class ReplicaSet {
      */
     public boolean hasEffects() {
         return types.hasEffects()
-                || (factory.requires(Version.EFFECTS) && hasUnknownTypes())
+                || (factory.requires(CompatibilityVersion.EFFECTS) && hasUnknownTypes())
                 || slots.values().stream()
                         .map(ReplicaSlot::running)
                         .anyMatch(engine -> engine != null
@@ -231,7 +235,7 @@ public final class ReplicaSet {
      * or this host has a type for creating them.
      */
     public boolean areChanging() {
-        return factory.requires(Version.PLACEMENT)
+        return factory.requires(CompatibilityVersion.PLACEMENT)
                 || types.replicas().keySet().stream().anyMatch(types::isRegistered);
     }
 
@@ -244,7 +248,7 @@ public final class ReplicaSet {
      * Returns a group's source for a consistent backup, or null unless its local replica is
      * {@linkplain ReplicaSlot#serving serving}.
      */
-    public @Nullable CutSource cutSource(String name, long id) {
+    public @Nullable ConsistentBackupSource cutSource(String name, long id) {
         ReplicaSlot slot = id == 0 ? slot(name) : slot(name, id);
         GroupEngine<?, ?, ?> engine = slot == null ? null : slot.serving();
         GroupRow row = slot == null ? null : slot.row();
@@ -257,7 +261,7 @@ public final class ReplicaSet {
     }
 
     /** Creates the components of this host's client for a group. */
-    public LocalClient newClient(ReplicaSlot slot, TypeSettings<?, ?, ?> type) {
+    public LocalClient newClient(ReplicaSlot slot, GroupTypeSettings<?, ?, ?> type) {
         return factory.newClient(slot, type.template(), root);
     }
 
@@ -272,7 +276,7 @@ public final class ReplicaSet {
      */
     public CompletableFuture<?> promoted() {
         return forAll(slot -> slot.after(
-                replica -> slot.isPlaced() ? replica.promoted() : CompletableFuture.completedFuture(Done.DONE)));
+                replica -> slot.isPlaced() ? replica.promoted() : CompletableFuture.completedFuture(VoidResult.DONE)));
     }
 
     /** Hands over the leadership of all groups concurrently. */
@@ -280,7 +284,7 @@ public final class ReplicaSet {
         return forAll(slot -> {
             GroupEngine<?, ?, ?> running = slot.running();
             return running == null
-                    ? CompletableFuture.completedFuture(Done.DONE)
+                    ? CompletableFuture.completedFuture(VoidResult.DONE)
                     : running.leadership().handOver();
         });
     }

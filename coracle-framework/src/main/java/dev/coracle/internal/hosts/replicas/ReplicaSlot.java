@@ -2,19 +2,19 @@ package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StopReason;
 import dev.coracle.World;
-import dev.coracle.internal.application.ApplicationCode;
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.MemberLog;
-import dev.coracle.internal.base.Replies;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.GroupTraits;
 import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.effects.leader.Recipients;
-import dev.coracle.internal.effects.state.Origin;
-import dev.coracle.internal.hosts.root.TypeSurvey;
+import dev.coracle.internal.effects.leader.RecipientDirectory;
+import dev.coracle.internal.effects.state.EffectOrigin;
+import dev.coracle.internal.hosts.root.GroupTypeSurvey;
 import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.member.GroupEngine;
-import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.EntryId;
@@ -39,20 +39,20 @@ public final class ReplicaSlot {
     private final String name;
     private final long host;
     private final ReplicaFactory factory;
-    private final HostFiles files;
-    private final Recipients recipients;
+    private final SharedReplicaFiles files;
+    private final RecipientDirectory recipients;
     private final GroupThreads threads;
     private final World.Worker worker;
-    private final SlotClients clients = new SlotClients();
+    private final GroupClientHolder clients = new GroupClientHolder();
 
     /** The settings for starting the replica, or null if this host does not have the group's type. */
-    private final @Nullable GroupPlan plan;
+    private final @Nullable ReplicaStartSettings plan;
 
     /** The group's catalogue row, or null until the catalogue has the group. */
     private volatile @Nullable GroupRow row;
 
     /** The state of the replica. Modified only on the worker. */
-    private volatile SlotState state = new SlotState.Vacant();
+    private volatile ReplicaSlotState state = new ReplicaSlotState.Vacant();
 
     /** The future for the replica's next start, or null if nobody is waiting for it. Guarded by {@code this}. */
     private @Nullable CompletableFuture<GroupEngine<?, ?, ?>> nextStart;
@@ -70,7 +70,7 @@ public final class ReplicaSlot {
     private final CompletableFuture<List<Long>> down = new CompletableFuture<>();
 
     /** Completes when the files of a deleted group's replica have been dropped. */
-    private final CompletableFuture<Done> dropped = new CompletableFuture<>();
+    private final CompletableFuture<VoidResult> dropped = new CompletableFuture<>();
 
     /**
      * Whether the host is stopping. Guarded by {@code this}, which also guards starting a replica, so that none starts
@@ -81,10 +81,10 @@ public final class ReplicaSlot {
     ReplicaSlot(
             String name,
             long host,
-            @Nullable GroupPlan plan,
+            @Nullable ReplicaStartSettings plan,
             ReplicaFactory factory,
-            HostFiles files,
-            Recipients recipients) {
+            SharedReplicaFiles files,
+            RecipientDirectory recipients) {
         this.name = name;
         this.host = host;
         this.plan = plan;
@@ -93,7 +93,7 @@ public final class ReplicaSlot {
         this.recipients = recipients;
         threads = factory.threadsOf(name, plan == null ? null : plan.type());
         worker = threads.threads()
-                .worker("coracle-start-" + name, thrown -> refuse(ApplicationCode.describe(thrown), thrown));
+                .worker("coracle-start-" + name, thrown -> refuse(ApplicationCodeGuard.describe(thrown), thrown));
     }
 
     /** Updates the replica to match the group's row. Called with each catalogue state that has the group. */
@@ -105,7 +105,7 @@ public final class ReplicaSlot {
     }
 
     /** Stops the replica permanently and deletes its files. The future completes when both are done. */
-    CompletableFuture<Done> delete() {
+    CompletableFuture<VoidResult> delete() {
         deleted = true;
         worker.execute(this::update);
         return dropped;
@@ -130,27 +130,27 @@ public final class ReplicaSlot {
                     .ifPresent(this::drop);
             down.complete(List.of());
             worker.close();
-            dropped.complete(Done.DONE);
+            dropped.complete(VoidResult.DONE);
             return;
         }
 
         if (state.placed() == null) {
             // This also clears an earlier failure to create the group.
-            state = wanted == null ? new SlotState.Vacant() : firstState(current, wanted);
-        } else if (state instanceof SlotState.GivenUp && !current.isMoving(host)) {
+            state = wanted == null ? new ReplicaSlotState.Vacant() : firstState(current, wanted);
+        } else if (state instanceof ReplicaSlotState.GivenUp && !current.isMoving(host)) {
             state = state.withoutProblem();
         }
-        if (wanted != null && state instanceof SlotState.Starting) {
+        if (wanted != null && state instanceof ReplicaSlotState.Starting) {
             start(current, wanted);
         }
     }
 
-    private SlotState firstState(GroupRow current, ReplicaRow wanted) {
+    private ReplicaSlotState firstState(GroupRow current, ReplicaRow wanted) {
         return current.isMoving(host) && files.loadingMark(wanted.key()).exists()
-                ? new SlotState.GivenUp(
+                ? new ReplicaSlotState.GivenUp(
                         wanted,
                         "the new replica was given up, since its host has ended before it was loaded, possibly for lack of heap")
-                : new SlotState.Starting(wanted);
+                : new ReplicaSlotState.Starting(wanted);
     }
 
     /**
@@ -183,7 +183,7 @@ public final class ReplicaSlot {
         hasContradicted = successor == null
                 && (status().contradictsLog() || status().withholdsEffects())
                 && !lastVoters().contains(old.memberId());
-        state = new SlotState.Vacant();
+        state = new ReplicaSlotState.Vacant();
         return true;
     }
 
@@ -195,7 +195,7 @@ public final class ReplicaSlot {
 
     private void start(GroupRow current, ReplicaRow wanted) {
         if (plan == null) {
-            state = state.withProblem(TypeSurvey.MISSING_TYPE + " \""
+            state = state.withProblem(GroupTypeSurvey.MISSING_TYPE + " \""
                     + current.traits().type() + "\". Declare the group, and start the host again; its files are kept");
             return;
         }
@@ -205,10 +205,10 @@ public final class ReplicaSlot {
                     null);
             return;
         }
-        Settings<?, ?, ?> settings;
+        MemberConfiguration<?, ?, ?> settings;
         try {
-            settings = ApplicationCode.call(Supplier::get, plan.replicas());
-        } catch (ApplicationCode.FailedException e) {
+            settings = ApplicationCodeGuard.call(Supplier::get, plan.replicas());
+        } catch (ApplicationCodeGuard.FailedException e) {
             refuse("its state machine or a listener cannot be created: " + e.getMessage(), e.thrown());
             return;
         }
@@ -222,7 +222,7 @@ public final class ReplicaSlot {
             if (!closed) {
                 StartedReplica replica =
                         factory.start(current, wanted, settings, threads, recipients, this::isInTransit);
-                state = new SlotState.Started(wanted, replica, null);
+                state = new ReplicaSlotState.Started(wanted, replica, null);
                 hasContradicted = false;
                 announceStart();
                 var unused = replica.lifecycle().stopped().thenAccept(reason -> onStopped(replica, reason));
@@ -231,7 +231,7 @@ public final class ReplicaSlot {
     }
 
     private void onStopped(StartedReplica replica, StopReason reason) {
-        if (reason.cause() instanceof ArrivalGuard.NoRoomException) {
+        if (reason.cause() instanceof IncomingReplicaGuard.NoRoomException) {
             var unused =
                     replica.storage().released().thenRun(() -> worker.execute(() -> release(replica, reason.text())));
         } else if (replica.lifecycle().suspectsFiles() && FailureAdvice.isTemporary(reason.cause())) {
@@ -245,8 +245,8 @@ public final class ReplicaSlot {
      * hosts and may take long.
      */
     private void release(StartedReplica replica, String reason) {
-        if (state instanceof SlotState.Started last && last.started().equals(replica)) {
-            state = new SlotState.GivenUp(last.placed(), reason);
+        if (state instanceof ReplicaSlotState.Started last && last.started().equals(replica)) {
+            state = new ReplicaSlotState.GivenUp(last.placed(), reason);
         }
     }
 
@@ -279,7 +279,7 @@ public final class ReplicaSlot {
     /** Records and logs why the replica cannot start. */
     private void refuse(String reason, @Nullable Throwable cause) {
         state = state.withProblem(reason);
-        new MemberLog(name).error("its replica does not start: {}", reason, cause);
+        new MemberLogger(name).error("its replica does not start: {}", reason, cause);
     }
 
     /**
@@ -305,7 +305,7 @@ public final class ReplicaSlot {
                         + "\" hangs, and may still write to its files; wait until it returns, or restart the process"));
                 return;
             }
-            state = new SlotState.Starting(Objects.requireNonNull(state.placed()));
+            state = new ReplicaSlotState.Starting(Objects.requireNonNull(state.placed()));
         }
         if (row != null) {
             state = state.withoutProblem();
@@ -321,22 +321,22 @@ public final class ReplicaSlot {
      * has failed to start.
      */
     public CompletableFuture<?> whenStarted() {
-        CompletableFuture<Done> reached = new CompletableFuture<>();
+        CompletableFuture<VoidResult> reached = new CompletableFuture<>();
         worker.execute(() -> awaitStart(reached));
         return CompletableFuture.anyOf(reached, dropped);
     }
 
-    private void awaitStart(CompletableFuture<Done> reached) {
+    private void awaitStart(CompletableFuture<VoidResult> reached) {
         ReplicaRow wanted = replicaRow();
         ReplicaRow placed = state.placed();
         StartedReplica last = state.started();
         if (wanted == null || (placed != null && placed.memberId() == wanted.memberId())) {
-            var unused = after(StartedReplica::restored).thenRun(() -> reached.complete(Done.DONE));
+            var unused = after(StartedReplica::restored).thenRun(() -> reached.complete(VoidResult.DONE));
         } else if (last != null
                 && last.lifecycle().stopped().isDone()
                 && !last.storage().released().isDone()) {
             // Stop waiting: the previous replica's state machine hangs, so this one cannot start.
-            reached.complete(Done.DONE);
+            reached.complete(VoidResult.DONE);
         } else {
             worker.schedule(() -> awaitStart(reached), START_POLL_NANOS);
         }
@@ -346,14 +346,14 @@ public final class ReplicaSlot {
      * Returns a future that completes when all rows so far have been processed and the replica, if there is one, has
      * reached the given stage.
      */
-    CompletableFuture<Done> after(Function<StartedReplica, CompletableFuture<?>> stage) {
-        CompletableFuture<Done> reached = new CompletableFuture<>();
+    CompletableFuture<VoidResult> after(Function<StartedReplica, CompletableFuture<?>> stage) {
+        CompletableFuture<VoidResult> reached = new CompletableFuture<>();
         worker.execute(() -> {
             StartedReplica last = state.started();
             if (last == null) {
-                reached.complete(Done.DONE);
+                reached.complete(VoidResult.DONE);
             } else {
-                var unused = stage.apply(last).thenRun(() -> reached.complete(Done.DONE));
+                var unused = stage.apply(last).thenRun(() -> reached.complete(VoidResult.DONE));
             }
         });
         return reached;
@@ -365,7 +365,7 @@ public final class ReplicaSlot {
         worker.close();
         StartedReplica last = state.started();
         if (last == null) {
-            return CompletableFuture.completedFuture(Done.DONE);
+            return CompletableFuture.completedFuture(VoidResult.DONE);
         }
         last.lifecycle().stop(reason);
         return last.lifecycle().stopped();
@@ -440,13 +440,13 @@ public final class ReplicaSlot {
     }
 
     /** Returns the facts about this replica that a recovery needs. */
-    public ReplicaFacts facts() {
+    public ReplicaRecoveryInfo facts() {
         GroupRow current = row;
         ReplicaRow replica = replicaRow();
         NodeView view = lastView();
         return current == null || replica == null
-                ? ReplicaFacts.NONE
-                : new ReplicaFacts(
+                ? ReplicaRecoveryInfo.NONE
+                : new ReplicaRecoveryInfo(
                         current.clusterId(),
                         status().mayBeDamaged(),
                         view == null ? 0 : view.term(),
@@ -468,7 +468,7 @@ public final class ReplicaSlot {
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
         node.status(
                 deadlineNanos,
-                Replies.of(
+                ReplyCallbacks.of(
                         status -> answer.complete(status.raft().unstableSize() > 0),
                         failure -> answer.complete(false)));
         return answer;
@@ -477,7 +477,7 @@ public final class ReplicaSlot {
     private long lastSource() {
         StartedReplica last = state.started();
         GroupEngine<?, ?, ?> engine = last == null ? null : last.engine();
-        Origin origin = engine == null ? null : engine.effects().state().origin();
+        EffectOrigin origin = engine == null ? null : engine.effects().state().origin();
         return origin != null && origin.active() ? origin.identity() : 0;
     }
 
@@ -502,11 +502,11 @@ public final class ReplicaSlot {
         return current == null ? null : current.replicaOn(host);
     }
 
-    public SlotStatus status() {
-        return new SlotStatus(name, host, row, deleted, state);
+    public ReplicaSlotStatus status() {
+        return new ReplicaSlotStatus(name, host, row, deleted, state);
     }
 
-    public SlotClients clients() {
+    public GroupClientHolder clients() {
         return clients;
     }
 

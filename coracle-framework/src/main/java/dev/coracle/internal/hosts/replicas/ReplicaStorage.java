@@ -1,14 +1,14 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StateMachine;
-import dev.coracle.internal.base.Done;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupRow;
 import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.checkpoint.DiskMachine;
-import dev.coracle.internal.effects.state.AgreementStore;
+import dev.coracle.internal.checkpoint.DiskStateMachineManager;
+import dev.coracle.internal.effects.state.MatchedDigestStore;
 import dev.coracle.internal.local.GroupStorage;
-import dev.coracle.internal.local.Stores;
-import dev.coracle.internal.state.SkipFiles;
+import dev.coracle.internal.local.MemberStores;
+import dev.coracle.internal.state.SkippedEntryFiles;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
 
@@ -16,14 +16,14 @@ import java.util.concurrent.CompletableFuture;
  * The storage of a hosted replica, for one start. It stores no membership state, because the catalogue records that.
  */
 final class ReplicaStorage implements GroupStorage {
-    private final HostFiles host;
+    private final SharedReplicaFiles host;
     private final GroupRow row;
     private final ReplicaRow replica;
     private final StateMachine<?, ?> applied;
 
-    private volatile CompletableFuture<?> released = CompletableFuture.completedFuture(Done.DONE);
+    private volatile CompletableFuture<?> released = CompletableFuture.completedFuture(VoidResult.DONE);
 
-    ReplicaStorage(HostFiles host, GroupRow row, ReplicaRow replica, StateMachine<?, ?> applied) {
+    ReplicaStorage(SharedReplicaFiles host, GroupRow row, ReplicaRow replica, StateMachine<?, ?> applied) {
         this.host = host;
         this.row = row;
         this.replica = replica;
@@ -31,15 +31,16 @@ final class ReplicaStorage implements GroupStorage {
     }
 
     @Override
-    public Stores open(StateMachine<?, ?> machine, DiskMachine.Surroundings member) throws StorageException {
+    public MemberStores open(StateMachine<?, ?> machine, DiskStateMachineManager.MemberServices member)
+            throws StorageException {
         return host.open(replica, row.seedOf(replica), applied, machine, member);
     }
 
     @Override
-    public void markRunning(Stores stores, long term) {}
+    public void markRunning(MemberStores stores, long term) {}
 
     @Override
-    public SkipFiles skipFiles() {
+    public SkippedEntryFiles skipFiles() {
         return host.skipFiles(replica.key());
     }
 
@@ -77,7 +78,7 @@ final class ReplicaStorage implements GroupStorage {
     }
 
     @Override
-    public AgreementStore agreements() {
+    public MatchedDigestStore agreements() {
         return host.agreementsOf(replica.key());
     }
 }

@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.base.Done;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.request.TaskContext;
-import dev.coracle.internal.settings.Version;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.version.GroupVersions;
 import dev.coracle.internal.version.RequireVersionTask;
 import dev.coracle.internal.version.VersionGate;
@@ -18,11 +18,11 @@ import java.util.function.Consumer;
  *
  * @param rootGate raises the root group's required version
  */
-record ReplicaVersions(Version own, GroupVersions hosts, VersionGate rootGate)
+record ReplicaVersions(CompatibilityVersion own, GroupVersions hosts, VersionGate rootGate)
         implements GroupVersions, RequireVersionTask.Leader {
     @Override
-    public Version required() {
-        return hosts.required().max(Version.ofHosts(own.onDisk()));
+    public CompatibilityVersion required() {
+        return hosts.required().max(CompatibilityVersion.ofHosts(own.onDisk()));
     }
 
     @Override
@@ -48,8 +48,8 @@ record ReplicaVersions(Version own, GroupVersions hosts, VersionGate rootGate)
      * Runs {@code send} unless some host is too old. The check is skipped for format levels that every host supports.
      */
     @Override
-    public void unlessAnyIsOlder(Version needed, long deadlineNanos, Reply<?> reply, Runnable send) {
-        if (Version.ofHosts(false).covers(needed)) {
+    public void unlessAnyIsOlder(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable send) {
+        if (CompatibilityVersion.ofHosts(false).covers(needed)) {
             send.run();
         } else {
             hosts.unlessAnyIsOlder(needed, deadlineNanos, reply, send);
@@ -57,17 +57,19 @@ record ReplicaVersions(Version own, GroupVersions hosts, VersionGate rootGate)
     }
 
     @Override
-    public void require(Version needed, TaskContext local, long deadlineNanos, Reply<Done> reply) {
+    public void require(
+            CompatibilityVersion needed, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         if (needed.hasCheckpointsUnlike(own)) {
-            reply.failed(Replies.refused("the command needs " + needed + ", and the group has " + own.shortOf(needed)));
+            reply.failed(ReplyCallbacks.refused(
+                    "the command needs " + needed + ", and the group has " + own.shortOf(needed)));
         } else {
-            Version ofHosts = new Version(needed.level(), false, needed.application());
-            rootGate.pass(ofHosts, deadlineNanos, reply, () -> reply.done(Done.DONE));
+            CompatibilityVersion ofHosts = new CompatibilityVersion(needed.level(), false, needed.application());
+            rootGate.pass(ofHosts, deadlineNanos, reply, () -> reply.done(VoidResult.DONE));
         }
     }
 
     @Override
-    public void askFounders(Consumer<Optional<Version>> next) {
+    public void askFounders(Consumer<Optional<CompatibilityVersion>> next) {
         hosts.askFounders(next);
     }
 }

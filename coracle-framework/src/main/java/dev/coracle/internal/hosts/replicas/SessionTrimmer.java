@@ -1,11 +1,11 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.SessionId;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.local.NodeSlot;
-import dev.coracle.internal.settings.Timing;
-import dev.coracle.internal.state.Envelope;
-import dev.coracle.internal.state.Sessions;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.ClientSessionTable;
+import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.transport.ByteBudget;
 import java.util.Set;
@@ -17,11 +17,11 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class SessionTrimmer {
     /** The session memory that a group may always use: enough for a few hundred sessions, or the largest result. */
-    private static final long GUARANTEED_BYTES = 2L * Sessions.MAX_RESULT_BYTES;
+    private static final long GUARANTEED_BYTES = 2L * ClientSessionTable.MAX_RESULT_BYTES;
 
-    private final NodeSlot node;
+    private final RaftNodeHolder node;
     private final ByteBudget.Share share;
-    private final Timing timing;
+    private final MemberTiming timing;
 
     /** The sessions whose closing has been proposed and is still pending. */
     private final Set<SessionId> closing = ConcurrentHashMap.newKeySet();
@@ -29,7 +29,7 @@ final class SessionTrimmer {
     /** The bytes currently taken from {@link #share}. Used only on the applier thread. */
     private long heldBytes;
 
-    SessionTrimmer(NodeSlot node, ByteBudget.Share share, Timing timing) {
+    SessionTrimmer(RaftNodeHolder node, ByteBudget.Share share, MemberTiming timing) {
         this.node = node;
         this.share = share;
         this.timing = timing;
@@ -39,7 +39,7 @@ final class SessionTrimmer {
      * Updates the share after the sessions have changed, and proposes to close any excess. Called on the applier
      * thread. A failed proposal is retried at the next change.
      */
-    void onChange(Sessions sessions) {
+    void onChange(ClientSessionTable sessions) {
         long bytes = sessions.heapBytes();
         share.take(Math.max(0, bytes - heldBytes));
         share.release(Math.max(0, heldBytes - bytes));
@@ -51,9 +51,9 @@ final class SessionTrimmer {
         for (SessionId id : sessions.oldest(bytes - Math.max(GUARANTEED_BYTES, share.limit()))) {
             if (closing.add(id)) {
                 running.propose(
-                        new Envelope.CloseSession(id).encode(),
+                        new EntryEnvelope.CloseSession(id).encode(),
                         timing.requestDeadlineNanos(),
-                        Replies.of(closed -> closing.remove(id), failure -> closing.remove(id)));
+                        ReplyCallbacks.of(closed -> closing.remove(id), failure -> closing.remove(id)));
             }
         }
     }

@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.local.Lifecycle;
+import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.member.GroupEngine;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param promoted completes when the replica votes, or is down
  */
 record StartedReplica(
-        Lifecycle lifecycle,
+        MemberLifecycle lifecycle,
         ReplicaStorage storage,
         @Nullable GroupEngine<?, ?, ?> engine,
         CompletableFuture<?> restored,

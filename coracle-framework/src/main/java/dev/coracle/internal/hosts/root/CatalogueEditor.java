@@ -1,17 +1,17 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.World;
-import dev.coracle.internal.backup.ChangeHold;
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.backup.CatalogueChangeDelayer;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.hosts.planner.Survey;
-import dev.coracle.internal.local.NodeSlot;
+import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.request.RequestTimer;
-import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -31,26 +31,26 @@ public final class CatalogueEditor {
          * @throws IllegalArgumentException to refuse the request
          */
         @Nullable
-        CatalogueCommand decide(CatalogueState state, Survey answers);
+        CatalogueCommand decide(CatalogueState state, HostProfileSurvey answers);
     }
 
     private final Supplier<CatalogueState> catalogue;
-    private final NodeSlot root;
+    private final RaftNodeHolder root;
     private final CommandSender<CatalogueCommand, String> commands;
-    private final HostSurvey survey;
+    private final HostProfileCollector survey;
     private final World.Worker worker;
     private final RequestTimer timer;
-    private final Timing timing;
-    private final ChangeHold hold;
+    private final MemberTiming timing;
+    private final CatalogueChangeDelayer hold;
 
     CatalogueEditor(
             Supplier<CatalogueState> catalogue,
-            NodeSlot root,
+            RaftNodeHolder root,
             CommandSender<CatalogueCommand, String> commands,
-            HostSurvey survey,
+            HostProfileCollector survey,
             World.Worker worker,
             RequestTimer timer,
-            Timing timing) {
+            MemberTiming timing) {
         this.catalogue = catalogue;
         this.root = root;
         this.commands = commands;
@@ -58,10 +58,10 @@ public final class CatalogueEditor {
         this.worker = worker;
         this.timer = timer;
         this.timing = timing;
-        hold = new ChangeHold(timing, worker);
+        hold = new CatalogueChangeDelayer(timing, worker);
     }
 
-    public ChangeHold hold() {
+    public CatalogueChangeDelayer hold() {
         return hold;
     }
 
@@ -69,7 +69,7 @@ public final class CatalogueEditor {
         return catalogue.get();
     }
 
-    public Timing timing() {
+    public MemberTiming timing() {
         return timing;
     }
 
@@ -85,14 +85,14 @@ public final class CatalogueEditor {
     public <T> Reply<T> bounded(long deadlineNanos, Reply<T> reply) {
         CompletableFuture<Runnable> outcome = new CompletableFuture<>();
         var unused = outcome.thenAccept(Runnable::run);
-        Reply<T> once = Replies.of(
+        Reply<T> once = ReplyCallbacks.of(
                 result -> outcome.complete(() -> reply.done(result)),
                 failure -> outcome.complete(() -> reply.failed(failure)));
         if (root.hasStopped()) {
             once.failed(root.notRunning());
         }
         timer.schedule(
-                () -> once.failed(Replies.failure(
+                () -> once.failed(ReplyCallbacks.failure(
                         Failure.Kind.TIMED_OUT,
                         (root.hasStopped() ? "the host has stopped" : "the hosts have not finished in time")
                                 + "; repeat the request")),
@@ -112,11 +112,11 @@ public final class CatalogueEditor {
             // Retry: the other initial hosts have not confirmed this host's ID yet.
             retry(deadlineNanos, reply, root.notRunning());
         } else {
-            Failure alone = Replies.failure(
-                    Failure.Kind.NO_LEADER, Ids.nameOf(root.id()) + " reaches no majority of the hosts");
+            Failure alone = ReplyCallbacks.failure(
+                    Failure.Kind.NO_LEADER, MemberIds.nameOf(root.id()) + " reaches no majority of the hosts");
             node.read(
                     deadlineNanos,
-                    Replies.of(
+                    ReplyCallbacks.of(
                             index -> worker.execute(() -> reply.done(state())),
                             failure -> worker.execute(() -> retry(deadlineNanos, reply, alone))));
         }
@@ -131,12 +131,12 @@ public final class CatalogueEditor {
     }
 
     /** Surveys all hosts, and passes the result to {@code next}. If {@code next} throws, the request is refused. */
-    void survey(Reply<?> reply, Consumer<Survey> next) {
+    void survey(Reply<?> reply, Consumer<HostProfileSurvey> next) {
         survey.ask(answers -> {
             try {
                 next.accept(answers);
             } catch (RuntimeException impossible) {
-                reply.failed(Replies.refused(String.valueOf(impossible.getMessage())));
+                reply.failed(ReplyCallbacks.refused(String.valueOf(impossible.getMessage())));
             }
         });
     }
@@ -153,13 +153,13 @@ public final class CatalogueEditor {
     private void changeNow(long deadlineNanos, Decision decision, Reply<CatalogueState> reply) {
         long leftNanos = deadlineNanos - timing.nanoTime();
         if (leftNanos <= 0) {
-            reply.failed(
-                    Replies.failure(Failure.Kind.TIMED_OUT, "the hosts have not agreed in time; repeat the request"));
+            reply.failed(ReplyCallbacks.failure(
+                    Failure.Kind.TIMED_OUT, "the hosts have not agreed in time; repeat the request"));
             return;
         }
         catchUp(
                 deadlineNanos - leftNanos / 4,
-                Replies.onDone(
+                ReplyCallbacks.onDone(
                         reply,
                         current -> survey(reply, answers -> {
                             CatalogueState state = state();
@@ -181,15 +181,15 @@ public final class CatalogueEditor {
             long deadlineNanos,
             Reply<CatalogueState> reply,
             Consumer<Reply<CatalogueState>> again) {
-        Reply<CatalogueState> inDoubt = Replies.of(
+        Reply<CatalogueState> inDoubt = ReplyCallbacks.of(
                 reply::done,
-                failure -> reply.failed(
-                        Replies.failure(Failure.Kind.UNKNOWN, failure.text() + ". An earlier try may have succeeded")));
+                failure -> reply.failed(ReplyCallbacks.failure(
+                        Failure.Kind.UNKNOWN, failure.text() + ". An earlier try may have succeeded")));
         commands.proposeOwn(
                 command,
-                Replies.of(
+                ReplyCallbacks.of(
                         result -> {
-                            if (result.equals(Catalogue.ACCEPTED)) {
+                            if (result.equals(GroupCatalogue.ACCEPTED)) {
                                 catchUp(deadlineNanos, inDoubt);
                             } else {
                                 worker.schedule(() -> again.accept(reply), timing.tickNanos() / 20);

@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,12 +17,12 @@ import java.util.function.Consumer;
  * only entries whose commit index is durable, so it is enough to wait for the log replay, which needs no other host.
  */
 final class CatalogueFeed {
-    private final Catalogue catalogue;
+    private final GroupCatalogue catalogue;
     private final World.Worker worker;
     private final Consumer<CatalogueState> listener;
     private final AtomicBoolean due = new AtomicBoolean();
 
-    CatalogueFeed(Catalogue catalogue, World.Worker worker, Consumer<CatalogueState> listener) {
+    CatalogueFeed(GroupCatalogue catalogue, World.Worker worker, Consumer<CatalogueState> listener) {
         this.catalogue = catalogue;
         this.worker = worker;
         this.listener = listener;
@@ -33,7 +33,7 @@ final class CatalogueFeed {
         root.readAt(
                 root.view().commit(),
                 clock.nanoTime() + Long.MAX_VALUE / 2,
-                Replies.onDone(Replies.ignored(), index -> {
+                ReplyCallbacks.onDone(ReplyCallbacks.ignored(), index -> {
                     catalogue.addListener(this::changed);
                     changed();
                 }));

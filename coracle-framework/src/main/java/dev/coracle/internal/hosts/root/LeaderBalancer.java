@@ -1,12 +1,12 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.base.Ids;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.catalogue.Catalogue;
-import dev.coracle.internal.hosts.members.Balancing;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.members.HostedMembership;
+import dev.coracle.internal.hosts.members.LeaderBalanceAggregator;
 import dev.coracle.internal.member.GroupContext;
-import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import java.util.List;
@@ -15,11 +15,11 @@ import java.util.function.Supplier;
 /** Handles a request to balance leaders, by distributing it to the local groups and the other hosts. Thread-safe. */
 public final class LeaderBalancer {
     private final long host;
-    private final Catalogue catalogue;
+    private final GroupCatalogue catalogue;
     private final Supplier<Membership> hosts;
     private final List<HostedMembership> protocols;
     private final GroupContext context;
-    private final Timing timing;
+    private final MemberTiming timing;
 
     /**
      * Creates a host's leader balancer.
@@ -28,11 +28,11 @@ public final class LeaderBalancer {
      */
     LeaderBalancer(
             long host,
-            Catalogue catalogue,
+            GroupCatalogue catalogue,
             Supplier<Membership> hosts,
             List<HostedMembership> protocols,
             GroupContext context,
-            Timing timing) {
+            MemberTiming timing) {
         this.host = host;
         this.catalogue = catalogue;
         this.hosts = hosts;
@@ -55,10 +55,10 @@ public final class LeaderBalancer {
                 .filter(group -> group.row().assignment() == null || group.leads())
                 .toList();
         if (own.isEmpty() && others.isEmpty() && !catalogue.state().groups().isEmpty()) {
-            reply.failed(Replies.refused(Ids.nameOf(host) + " runs no replica; ask a host that votes"));
+            reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(host) + " runs no replica; ask a host that votes"));
             return;
         }
-        Balancing balancing = new Balancing(own.size() + others.size(), reply);
+        LeaderBalanceAggregator balancing = new LeaderBalanceAggregator(own.size() + others.size(), reply);
         balancing.balance(own, deadlineNanos);
         others.forEach(id -> balancing.ask(context, id, deadlineNanos - timing.nanoTime()));
     }
@@ -68,6 +68,6 @@ public final class LeaderBalancer {
         List<HostedMembership> own = protocols.stream()
                 .filter(group -> group.row().assignment() != null && group.leads())
                 .toList();
-        new Balancing(own.size(), reply).balance(own, deadlineNanos);
+        new LeaderBalanceAggregator(own.size(), reply).balance(own, deadlineNanos);
     }
 }

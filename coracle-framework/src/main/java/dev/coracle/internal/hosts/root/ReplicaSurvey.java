@@ -2,8 +2,8 @@ package dev.coracle.internal.hosts.root;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.local.GroupContacts;
-import dev.coracle.internal.settings.Timing;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.status.HostStatusCall;
 import dev.coracle.internal.status.ReplicaReport;
 import java.time.Duration;
@@ -25,9 +25,9 @@ import java.util.function.LongFunction;
 public record ReplicaSurvey(
         long host,
         LongFunction<CompletableFuture<List<ReplicaReport>>> own,
-        GroupContacts contacts,
+        GroupAddressBook contacts,
         Caller caller,
-        Timing timing) {
+        MemberTiming timing) {
 
     /** The reports of the hosts that responded, by host ID and then by the group's cluster ID. */
     public record Answers(Map<Long, Map<Long, ReplicaReport>> hosts) {

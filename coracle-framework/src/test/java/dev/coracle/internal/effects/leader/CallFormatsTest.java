@@ -10,8 +10,8 @@ import dev.coracle.effects.GapReport;
 import dev.coracle.effects.PendingTimer;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.effects.state.Positions;
-import dev.coracle.internal.effects.state.Receipt;
+import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.MessagePositions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,17 +33,19 @@ class CallFormatsTest {
         List<String> lines = List.of(
                 line(
                         "deletion",
-                        ReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")))),
-                line("gaps", ReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"), true))),
+                        EffectReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")))),
+                line("gaps", EffectReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"), true))),
                 line(
                         "positions",
-                        exchange(InquiryTask.positionsOf("a"), new Positions(7, Map.of("b", ID), Map.of(8L, ID)))),
-                line("receipt", exchange(InquiryTask.receiptFor("b", 7), new Receipt(ID, 5))),
-                line("count", exchange(new InquiryTask<>(InquiryTask.EVENT_COUNT, "topic", ID, null), 3L)),
+                        exchange(
+                                EffectQueryTask.positionsOf("a"),
+                                new MessagePositions(7, Map.of("b", ID), Map.of(8L, ID)))),
+                line("receipt", exchange(EffectQueryTask.receiptFor("b", 7), new DeliveryReceipt(ID, 5))),
+                line("count", exchange(new EffectQueryTask<>(EffectQueryTask.EVENT_COUNT, "topic", ID, null), 3L)),
                 line(
                         "timers",
                         exchange(
-                                new InquiryTask<>(InquiryTask.TIMERS, "", ID, null),
+                                new EffectQueryTask<>(EffectQueryTask.TIMERS, "", ID, null),
                                 List.of(new PendingTimer("t", Instant.ofEpochMilli(6), ID)))));
 
         assertThat(lines).isEqualTo(Files.readAllLines(Path.of("src/test/resources/effect-calls.txt")));
@@ -55,14 +57,14 @@ class CallFormatsTest {
                 true, false, List.of(), 1, Duration.ZERO, 2, 3, List.of(), false, true, 4, List.of(), 5, 6);
         byte[] fixture = Files.readAllBytes(Path.of("src/test/resources/effects-status-parked"));
         ByteWriter out = new ByteWriter();
-        ReportCodec.write(status, out);
+        EffectReportCodec.write(status, out);
 
         assertThat(out.toByteArray()).isEqualTo(fixture);
-        assertThat(ReportCodec.readStatus(new ByteReader(fixture))).isEqualTo(status);
+        assertThat(EffectReportCodec.readStatus(new ByteReader(fixture))).isEqualTo(status);
     }
 
     /** A request, followed by its answer. */
-    private static <T> byte[] exchange(InquiryTask<T> task, T answer) {
+    private static <T> byte[] exchange(EffectQueryTask<T> task, T answer) {
         ByteWriter out = new ByteWriter();
         task.write(out);
         task.writeResult(answer, out);

@@ -8,18 +8,18 @@ import dev.coracle.ValueStateMachine;
 import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Recipient;
-import dev.coracle.internal.base.Replies;
-import dev.coracle.internal.catalogue.Catalogue;
+import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.Declaration;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupTraits;
-import dev.coracle.internal.effects.state.Address;
-import dev.coracle.internal.effects.state.Binding;
+import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.EffectEntry;
-import dev.coracle.internal.effects.state.EffectRules;
-import dev.coracle.internal.effects.state.Receipt;
-import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.effects.state.EffectEntryApplier;
+import dev.coracle.internal.effects.state.OutboxAddress;
+import dev.coracle.internal.effects.state.RecipientBinding;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfState;
 import java.io.ByteArrayInputStream;
@@ -43,13 +43,13 @@ class LaggingLeaderTest {
                 effects.send(B, command);
                 return new ValueStateMachine.Next<>(value, value);
             });
-    private final Catalogue catalogue = new Catalogue();
+    private final GroupCatalogue catalogue = new GroupCatalogue();
     private final List<Object> outcomes = new ArrayList<>();
-    private EffectRules<String, Long> rules = newRules();
-    private Binding binding;
+    private EffectEntryApplier<String, Long> rules = newRules();
+    private RecipientBinding binding;
     private long index;
 
-    private final Recipients withoutMajority = new Recipients() {
+    private final RecipientDirectory withoutMajority = new RecipientDirectory() {
         @Override
         public long clusterId() {
             return CLUSTER;
@@ -62,7 +62,7 @@ class LaggingLeaderTest {
 
         @Override
         public void catchUp(Reply<CatalogueState> reply) {
-            reply.failed(Replies.refused("no majority"));
+            reply.failed(ReplyCallbacks.refused("no majority"));
         }
 
         @Override
@@ -80,8 +80,8 @@ class LaggingLeaderTest {
     void sendToB() {
         catalogue.follow(new ConfState(List.of(1L), List.of(), List.of(), List.of(), false));
         catalogue.apply(new CatalogueCommand.Declare(
-                List.of(new Declaration("b", 0, new GroupTraits("type", "", false), 0)), 7));
-        binding = new Binding(CLUSTER, catalogue.state().first("b").id(), CLUSTER);
+                List.of(new GroupDeclaration("b", 0, new GroupTraits("type", "", false), 0)), 7));
+        binding = new RecipientBinding(CLUSTER, catalogue.state().first("b").id(), CLUSTER);
         log(new EffectEntry.Begin(1, "a", true, CLUSTER));
         log(new EffectEntry.Bind("b", 0, binding));
         rules.run(machine, "first", nextEntry());
@@ -103,8 +103,11 @@ class LaggingLeaderTest {
         bind();
         rules.run(machine, "second", nextEntry());
         addresses()
-                .update(rules.state().batchAfter(new Address(Address.Kind.UNRESOLVED, "b"), EffectId.NONE, 1), noted());
-        log(new EffectEntry.Bind("b", 0, new Binding(CLUSTER, binding.group() + 1, CLUSTER)));
+                .update(
+                        rules.state()
+                                .batchAfter(new OutboxAddress(OutboxAddress.Kind.UNRESOLVED, "b"), EffectId.NONE, 1),
+                        noted());
+        log(new EffectEntry.Bind("b", 0, new RecipientBinding(CLUSTER, binding.group() + 1, CLUSTER)));
         bind();
 
         assertThat(outcomes).containsExactly("bound", "no majority", "no majority", "no majority");
@@ -112,16 +115,17 @@ class LaggingLeaderTest {
 
     @Test
     void itGivesAReceiptWithoutWaitingForLaterEntries() {
-        InquiryTask<Receipt> task = InquiryTask.receiptFor("a", 5, index);
+        EffectQueryTask<DeliveryReceipt> task = EffectQueryTask.receiptFor("a", 5, index);
 
-        new InquiryTask<>(task.question(), task.name(), task.id(), rules.state()).perform(null, 0, noted());
+        new EffectQueryTask<>(task.question(), task.name(), task.id(), rules.state()).perform(null, 0, noted());
 
-        assertThat(outcomes).containsExactly(Receipt.NONE);
+        assertThat(outcomes).containsExactly(DeliveryReceipt.NONE);
         assertThat(rules.state().ifApplied(index + 1, () -> "too early")).isNull();
     }
 
-    private EffectRules<String, Long> newRules() {
-        EffectRules<String, Long> fresh = new EffectRules<>(new Settings<>(machine, Codec.utf8(), Codec.int64()));
+    private EffectEntryApplier<String, Long> newRules() {
+        EffectEntryApplier<String, Long> fresh =
+                new EffectEntryApplier<>(new MemberConfiguration<>(machine, Codec.utf8(), Codec.int64()));
         fresh.onEntry(1);
         return fresh;
     }
@@ -135,15 +139,15 @@ class LaggingLeaderTest {
         rules.afterEntry(index);
     }
 
-    private AddressBook addresses() {
-        return new AddressBook(rules.state(), withoutMajority, null, null, CLUSTER);
+    private RecipientResolver addresses() {
+        return new RecipientResolver(rules.state(), withoutMajority, null, null, CLUSTER);
     }
 
     private void bind() {
         addresses().bind("b", 0, noted(), () -> outcomes.add("bound"));
     }
 
-    private Reply<Receipt> noted() {
-        return Replies.of(outcomes::add, failure -> outcomes.add(failure.text()));
+    private Reply<DeliveryReceipt> noted() {
+        return ReplyCallbacks.of(outcomes::add, failure -> outcomes.add(failure.text()));
     }
 }

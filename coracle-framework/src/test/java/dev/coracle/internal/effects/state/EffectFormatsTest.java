@@ -10,13 +10,13 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Gap;
 import dev.coracle.effects.GapReport;
 import dev.coracle.effects.Returned;
-import dev.coracle.internal.base.MemberLog;
+import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.effects.leader.ReportCodec;
+import dev.coracle.internal.effects.leader.EffectReportCodec;
+import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.internal.state.EffectHandler;
-import dev.coracle.internal.state.Sessions;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -34,12 +34,12 @@ import org.junit.jupiter.api.Test;
 
 class EffectFormatsTest {
     private static final EffectId ID = new EffectId(3, 70, 1);
-    private static final byte[] MESSAGE = new Message(7, 2, "type", new byte[] {1, 2}).encode();
+    private static final byte[] MESSAGE = new MessagePayload(7, 2, "type", new byte[] {1, 2}).encode();
     private static final List<EffectEntry> ENTRIES = List.of(
             new EffectEntry.Begin(-5, "a/1", true, 9),
             new EffectEntry.Keyed(1_000, new byte[] {'k'}, new byte[] {1}),
             new EffectEntry.Fire(),
-            new EffectEntry.Acknowledge(4, Map.of(Address.ofTopic("t"), ID)),
+            new EffectEntry.Acknowledge(4, Map.of(OutboxAddress.ofTopic("t"), ID)),
             new EffectEntry.Resolve("a", 16),
             new EffectEntry.Receive(4, -5, "a/1", ID, ID, "no", MESSAGE),
             new EffectEntry.Release(9),
@@ -48,7 +48,7 @@ class EffectFormatsTest {
             new EffectEntry.Digest(3, 9, -7, 2),
             new EffectEntry.FireTimer("c\u00ff", 4, 100, 90, 9),
             new EffectEntry.ExpireKeys(8),
-            new EffectEntry.CloseGap("b", ID, new Receipt(ID, 4)),
+            new EffectEntry.CloseGap("b", ID, new DeliveryReceipt(ID, 4)),
             new EffectEntry.CloseGroup(100, 9),
             new EffectEntry.StartNormalizing());
 
@@ -78,16 +78,16 @@ class EffectFormatsTest {
 
     private static EffectState state(int timers) {
         EffectState state = new EffectState();
-        state.origin = new Origin(-5, "a/1", true, 9);
+        state.origin = new EffectOrigin(-5, "a/1", true, 9);
         state.received.put(8L, ID);
         state.digests.start(5);
         state.digests.add(17);
         state.digests.endEntry(70);
         state.outboxes.resolve("b", 0);
-        state.outboxes.add(Address.ofGroup("b"), new Item(ID, 5, "", MESSAGE));
-        state.keys.put(new Item(ID, 5, "k\u00ff", new byte[9]));
+        state.outboxes.add(OutboxAddress.ofGroup("b"), new PendingEffect(ID, 5, "", MESSAGE));
+        state.keys.put(new PendingEffect(ID, 5, "k\u00ff", new byte[9]));
         for (int i = 0; i < timers; i++) {
-            state.timers.put(new Item(new EffectId(3, 71, i), i % 7, "t" + i, new byte[i % 100]));
+            state.timers.put(new PendingEffect(new EffectId(3, 71, i), i % 7, "t" + i, new byte[i % 100]));
         }
         return state;
     }
@@ -98,7 +98,7 @@ class EffectFormatsTest {
             assertThat(EffectEntry.decode(entry.encode()).encode()).isEqualTo(entry.encode());
             mutate(entry.encode(), EffectEntry::decode);
         }
-        mutate(Message.returnOf(MESSAGE, "b", "no", 1).encode(), Message::decode);
+        mutate(MessagePayload.returnOf(MESSAGE, "b", "no", 1).encode(), MessagePayload::decode);
     }
 
     @Test
@@ -112,7 +112,7 @@ class EffectFormatsTest {
         byte[] before = bytesOf(state);
         var pinned = state.pin();
         IntStream.range(0, 4_900).forEach(i -> state.timers.remove("t" + i));
-        state.outboxes.acknowledge(Address.ofGroup("b"), ID);
+        state.outboxes.acknowledge(OutboxAddress.ofGroup("b"), ID);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         pinned.writeTo(out);
         out.write(42);
@@ -129,7 +129,8 @@ class EffectFormatsTest {
 
     @Test
     void aKeyCountsUntilItsExpiryAndNoLonger() {
-        KeyRules<Long> keys = new KeyRules<>(new EffectState(), Codec.int64(), new MemberLog(""));
+        IdempotentCommandApplier<Long> keys =
+                new IdempotentCommandApplier<>(new EffectState(), Codec.int64(), new MemberLogger(""));
         EffectHandler.Commands<Long> machine = new EffectHandler.Commands<>() {
             @Override
             public Long apply(EntryInfo entry, byte[] command) {
@@ -141,15 +142,15 @@ class EffectFormatsTest {
                 throw new AssertionError();
             }
         };
-        LongFunction<Sessions.Outcome> at = millis -> keys.apply(
+        LongFunction<ClientSessionTable.Outcome> at = millis -> keys.apply(
                 EntryInfo.of(millis, Instant.ofEpochMilli(millis)),
                 1,
                 new EffectEntry.Keyed(millis + 100, new byte[] {'k'}, new byte[0]),
                 machine);
 
-        assertThat(at.apply(10)).isEqualTo(new Sessions.Outcome.Applied(10L));
-        assertThat(at.apply(109)).isInstanceOf(Sessions.Outcome.Cached.class);
-        assertThat(at.apply(110)).isEqualTo(new Sessions.Outcome.Applied(110L));
+        assertThat(at.apply(10)).isEqualTo(new ClientSessionTable.Outcome.Applied(10L));
+        assertThat(at.apply(109)).isInstanceOf(ClientSessionTable.Outcome.Cached.class);
+        assertThat(at.apply(110)).isEqualTo(new ClientSessionTable.Outcome.Applied(110L));
     }
 
     @Test
@@ -170,13 +171,17 @@ class EffectFormatsTest {
                 gaps,
                 5,
                 6);
-        byte[] deletion = ReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")));
-        assertThat(ReportCodec.decodeDeletion("a", deletion).dropped()).containsExactly(Map.entry("a", status));
-        assertThat(ReportCodec.decodeDeletion("a", new byte[] {1}).unanswered()).containsExactly("a");
-        mutate(deletion, bytes -> ReportCodec.decodeDeletion("a", bytes));
-        mutate(ReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"), true)), ReportCodec::decodeGaps);
+        byte[] deletion =
+                EffectReportCodec.encode(new DeletionReport(true, Map.of("a", status), Map.of("b", "silent")));
+        assertThat(EffectReportCodec.decodeDeletion("a", deletion).dropped()).containsExactly(Map.entry("a", status));
+        assertThat(EffectReportCodec.decodeDeletion("a", new byte[] {1}).unanswered())
+                .containsExactly("a");
+        mutate(deletion, bytes -> EffectReportCodec.decodeDeletion("a", bytes));
+        mutate(
+                EffectReportCodec.encode(new GapReport(gaps, Map.of("b", "silent"), true)),
+                EffectReportCodec::decodeGaps);
         ByteWriter positions = new ByteWriter();
         state(0).positions().write(positions);
-        mutate(positions.toByteArray(), bytes -> Positions.read(new ByteReader(bytes)));
+        mutate(positions.toByteArray(), bytes -> MessagePositions.read(new ByteReader(bytes)));
     }
 }

@@ -11,8 +11,8 @@ import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Returned;
 import dev.coracle.effects.Topic;
-import dev.coracle.internal.directory.AgreementFile;
-import dev.coracle.internal.settings.Settings;
+import dev.coracle.internal.directory.EffectAgreementFile;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.EffectHandler;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -35,11 +35,11 @@ class RecordedRulesTest {
     private static final class Member implements EffectHandler.Commands<Long> {
         final List<String> fired = new ArrayList<>();
         final ActiveValueStateMachine<String, Long, Long> machine;
-        final EffectRules<String, Long> rules;
+        final EffectEntryApplier<String, Long> rules;
         long index;
         long nowMillis = 1000;
 
-        Member(int version, int factor, AgreementStore store) {
+        Member(int version, int factor, MatchedDigestStore store) {
             machine = new ActiveValueStateMachine<>(0L, Codec.int64(), (value, command, effects) -> {
                 String[] words = command.split(" ", -1);
                 if (words.length == 2) {
@@ -54,16 +54,16 @@ class RecordedRulesTest {
                 }
                 return new ValueStateMachine.Next<>(value, value);
             });
-            var settings = new Settings<>(machine, Codec.utf8(), Codec.int64());
+            var settings = new MemberConfiguration<>(machine, Codec.utf8(), Codec.int64());
             settings.applicationVersion = version;
-            rules = new EffectRules<>(settings, store);
+            rules = new EffectEntryApplier<>(settings, store);
             rules.onEntry(1);
             log(new EffectEntry.Begin(1, "a", true, 9));
             log(new EffectEntry.StartRecording());
         }
 
         Member(int version, int factor) {
-            this(version, factor, AgreementStore.NONE);
+            this(version, factor, MatchedDigestStore.NONE);
         }
 
         Object log(EffectEntry entry) {
@@ -115,15 +115,15 @@ class RecordedRulesTest {
     void aStartIsRefusedOnlyWhereTheMemberHadAgreed(@TempDir Path directory) {
         EffectEntry.Digest recorded =
                 new Member(0, 1).command("a 100").rules.state().nextDigest(0);
-        AgreementStore agreed = new AgreementFile(World.real().disk(), directory.resolve("agreed"), 1);
+        MatchedDigestStore agreed = new EffectAgreementFile(World.real().disk(), directory.resolve("agreed"), 1);
         new Member(0, 1, agreed).command("a 100").log(recorded);
         Member changed = new Member(0, 2, agreed).command("a 100");
         assertThat(changed.rules.mayPin()).isFalse();
         assertThatThrownBy(() -> changed.log(recorded)).isInstanceOf(EffectHandler.MismatchException.class);
-        assertThat(new AgreementFile(World.real().disk(), directory.resolve("agreed"), 2).read())
-                .isEqualTo(AgreementStore.Range.EMPTY);
+        assertThat(new EffectAgreementFile(World.real().disk(), directory.resolve("agreed"), 2).read())
+                .isEqualTo(MatchedDigestStore.Range.EMPTY);
 
-        AgreementStore warned = new AgreementFile(World.real().disk(), directory, 1);
+        MatchedDigestStore warned = new EffectAgreementFile(World.real().disk(), directory, 1);
         for (int start = 0; start < 2; start++) {
             Member follower = new Member(0, 2, warned).command("a 100");
             follower.log(recorded);
@@ -138,17 +138,17 @@ class RecordedRulesTest {
 
     @Test
     void aRecoveryKeepsOnlyARangeWithinItsLog(@TempDir Path directory) throws Exception {
-        AgreementFile file = AgreementFile.ofReplica(World.real().disk(), directory);
-        file.replace(new AgreementStore.Range(0, 9));
+        EffectAgreementFile file = EffectAgreementFile.ofReplica(World.real().disk(), directory);
+        file.replace(new MatchedDigestStore.Range(0, 9));
         file.beforeRecovery(10);
         assertThat(file.read().last()).isEqualTo(9);
         file.beforeRecovery(8);
-        assertThat(file.read()).isEqualTo(AgreementStore.Range.EMPTY);
+        assertThat(file.read()).isEqualTo(MatchedDigestStore.Range.EMPTY);
     }
 
     @Test
     void aRolledBackMemberStartsAlthoughTheNewerVersionHadAgreed(@TempDir Path directory) {
-        AgreementStore store = new AgreementFile(World.real().disk(), directory, 1);
+        MatchedDigestStore store = new EffectAgreementFile(World.real().disk(), directory, 1);
         Member upgraded = new Member(2, 2, store).command("a 100");
         EffectEntry.Digest recorded = upgraded.rules.state().nextDigest(2);
         upgraded.log(recorded);
@@ -186,11 +186,12 @@ class RecordedRulesTest {
         Member leader = new Member(0, 2).command("a 100").command("event");
         EffectState state = leader.rules.state();
         assertThat(state.dueTimers(1000, 9)).isEmpty();
-        assertThat(state.batchAfter(Address.ofTopic("news"), EffectId.NONE, 999))
+        assertThat(state.batchAfter(OutboxAddress.ofTopic("news"), EffectId.NONE, 999))
                 .isNull();
         leader.log(state.nextDigest(0));
         assertThat(state.dueTimers(1000, 9)).hasSize(1);
-        assertThat(state.batchAfter(Address.ofTopic("news"), EffectId.NONE, 999).items())
+        assertThat(state.batchAfter(OutboxAddress.ofTopic("news"), EffectId.NONE, 999)
+                        .items())
                 .hasSize(1);
     }
 
@@ -229,7 +230,7 @@ class RecordedRulesTest {
                 EffectId.NONE,
                 new EffectId(1, 1, 0),
                 "",
-                new Message(-1, 0, "type", Codec.utf8().encode("message")).encode());
+                new MessagePayload(-1, 0, "type", Codec.utf8().encode("message")).encode());
         List<EffectEntry> entries = List.of(new EffectEntry.FireTimer("ca", 3, 100, 100, 3), keyed, message);
         member.log(new EffectEntry.CloseGroup(2000, 9));
         entries.forEach(member::log);

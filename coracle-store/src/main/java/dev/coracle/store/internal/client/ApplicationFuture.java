@@ -140,7 +140,7 @@ public final class ApplicationFuture<T> extends CompletableFuture<T> {
         if (!isCompletedExceptionally() || isCancelled()) {
             throw new IllegalStateException("the future has not failed");
         }
-        return Failures.cause(failureOf(outcome));
+        return StoreFailures.cause(failureOf(outcome));
     }
 
     @Override

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  * application's other callbacks. The queue holds at most one task per watch.
  */
 final class ListenerExecutor implements Executor {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(StoreLogging.NAME);
 
     static final int MAX_THREADS = 64;
 

@@ -19,7 +19,7 @@ public final class PagedRead {
     /** The combined result of all pages, and the ID of the cluster that returned it. */
     public record Content(long clusterId, Result.Get result) {}
 
-    private final Requests requests;
+    private final StoreRequestSender requests;
     private final Op.Get whole;
     private final CompletableFuture<Content> outcome = new CompletableFuture<>();
 
@@ -28,12 +28,12 @@ public final class PagedRead {
     private Result.@Nullable Get first;
     private int restarts;
 
-    private PagedRead(Requests requests, Op.Get whole) {
+    private PagedRead(StoreRequestSender requests, Op.Get whole) {
         this.requests = requests;
         this.whole = whole;
     }
 
-    public static CompletableFuture<Content> of(Requests requests, Op.Get get) {
+    public static CompletableFuture<Content> of(StoreRequestSender requests, Op.Get get) {
         PagedRead read = new PagedRead(requests, get);
         read.fetch(get);
         return read.outcome;
@@ -46,7 +46,7 @@ public final class PagedRead {
                         (reply, failure) -> {
                             if (failure == null) {
                                 onPage((Reply.Ran) reply);
-                            } else if (Failures.is(StoreException.Kind.COMPACTED, failure)
+                            } else if (StoreFailures.is(StoreException.Kind.COMPACTED, failure)
                                     && whole.revision() <= 0
                                     && restarts++ < MAX_RESTARTS) {
                                 entries.clear();
@@ -56,7 +56,7 @@ public final class PagedRead {
                                 outcome.completeExceptionally(failure);
                             }
                         },
-                        Scheduler.failing(outcome));
+                        StoreStepScheduler.failing(outcome));
     }
 
     private void onPage(Reply.Ran reply) {

@@ -33,12 +33,12 @@ final class SessionPool {
         }
     }
 
-    private final Cluster cluster;
-    private final Scheduler scheduler;
+    private final StoreConnection cluster;
+    private final StoreStepScheduler scheduler;
     private final Duration openTimeout;
     private final List<Slot> slots = new ArrayList<>();
 
-    SessionPool(Cluster cluster, Scheduler scheduler, Duration openTimeout) {
+    SessionPool(StoreConnection cluster, StoreStepScheduler scheduler, Duration openTimeout) {
         this.cluster = cluster;
         this.scheduler = scheduler;
         this.openTimeout = openTimeout;
@@ -53,7 +53,7 @@ final class SessionPool {
         CompletableFuture<Reply> reply = new CompletableFuture<>();
         Slot slot = take();
         if (slot == null) {
-            return CompletableFuture.failedFuture(Failures.retryable(
+            return CompletableFuture.failedFuture(StoreFailures.retryable(
                     RaftException.Kind.OVERLOADED,
                     "all " + MAX_SESSIONS + " sessions have writes pending; wait for some to end"));
         }
@@ -93,7 +93,8 @@ final class SessionPool {
             reply.complete(result);
             return;
         }
-        if (RaftException.of(failure).kind() == RaftException.Kind.SESSION_EXPIRED || Scheduler.isOverdue(failure)) {
+        if (RaftException.of(failure).kind() == RaftException.Kind.SESSION_EXPIRED
+                || StoreStepScheduler.isOverdue(failure)) {
             drop(slot);
         }
         reply.completeExceptionally(failure);
@@ -105,7 +106,7 @@ final class SessionPool {
      */
     private static RaftException notSent(RaftException failure) {
         return failure.certainty() == RaftException.Certainty.UNKNOWN
-                ? Failures.retryable(failure.kind(), "no session could be opened: " + failure.getMessage())
+                ? StoreFailures.retryable(failure.kind(), "no session could be opened: " + failure.getMessage())
                 : failure;
     }
 

@@ -17,15 +17,15 @@ import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.StoreMap;
 import dev.coracle.store.StoreStatus;
-import dev.coracle.store.internal.client.Cluster;
-import dev.coracle.store.internal.client.ClusterKeys;
-import dev.coracle.store.internal.client.Requests;
-import dev.coracle.store.internal.client.Scheduler;
-import dev.coracle.store.internal.client.Watches;
+import dev.coracle.store.internal.client.DefaultKeys;
+import dev.coracle.store.internal.client.StoreConnection;
+import dev.coracle.store.internal.client.StoreRequestSender;
+import dev.coracle.store.internal.client.StoreStepScheduler;
+import dev.coracle.store.internal.client.WatchManager;
+import dev.coracle.store.internal.lock.DefaultLockDirectory;
 import dev.coracle.store.internal.lock.LeaseKeeper;
-import dev.coracle.store.internal.lock.Locks;
-import dev.coracle.store.internal.lock.QueueDirectory;
-import dev.coracle.store.internal.model.Names;
+import dev.coracle.store.internal.lock.LockManager;
+import dev.coracle.store.internal.model.KeyNames;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
@@ -42,14 +42,14 @@ import org.jspecify.annotations.Nullable;
 public final class DefaultStore implements Store {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
-    private final Cluster cluster;
-    private final Scheduler scheduler;
-    private final Requests requests;
-    private final Watches watches;
+    private final StoreConnection cluster;
+    private final StoreStepScheduler scheduler;
+    private final StoreRequestSender requests;
+    private final WatchManager watches;
     private final Keys keys;
     private final Keys applicationKeys;
     private final LeaseKeeper keeper;
-    private final Locks locks;
+    private final LockManager locks;
     private final LockDirectory directory;
     private final AtomicBoolean closing = new AtomicBoolean();
 
@@ -60,7 +60,7 @@ public final class DefaultStore implements Store {
     private final CompletableFuture<Boolean> signedOff = new CompletableFuture<>();
 
     /** Creates a store with no process name, no role check and no tracing. */
-    public DefaultStore(Cluster cluster, World world, Duration leaseTtl, Duration requestTimeout) {
+    public DefaultStore(StoreConnection cluster, World world, Duration leaseTtl, Duration requestTimeout) {
         this(
                 cluster,
                 world,
@@ -77,7 +77,7 @@ public final class DefaultStore implements Store {
      * @param roleCheck returns a future that fails unless this process is allowed to administer the cluster
      */
     public DefaultStore(
-            Cluster cluster,
+            StoreConnection cluster,
             World world,
             Duration leaseTtl,
             Duration requestTimeout,
@@ -85,64 +85,64 @@ public final class DefaultStore implements Store {
             Supplier<CompletableFuture<?>> roleCheck,
             @Nullable RequestObserver observer) {
         this.cluster = cluster;
-        scheduler = new Scheduler(world);
-        requests = new Requests(cluster, scheduler, requestTimeout, observer);
-        watches = new Watches(requests, scheduler.callbacks());
-        keys = ClusterKeys.forStructures(requests, watches);
-        applicationKeys = ClusterKeys.forApplication(requests, watches);
+        scheduler = new StoreStepScheduler(world);
+        requests = new StoreRequestSender(cluster, scheduler, requestTimeout, observer);
+        watches = new WatchManager(requests, scheduler.callbacks());
+        keys = DefaultKeys.forStructures(requests, watches);
+        applicationKeys = DefaultKeys.forApplication(requests, watches);
         keeper = new LeaseKeeper(requests, cluster, world.clock(), leaseTtl, processName);
-        locks = new Locks(requests, scheduler, keeper);
-        directory = new QueueDirectory(ClusterKeys.forDirectory(requests, watches), roleCheck, scheduler, keeper);
+        locks = new LockManager(requests, scheduler, keeper);
+        directory = new DefaultLockDirectory(DefaultKeys.forDirectory(requests, watches), roleCheck, scheduler, keeper);
     }
 
     /** Returns the member or client through which this store reaches the cluster. */
-    public Cluster cluster() {
+    public StoreConnection cluster() {
         return cluster;
     }
 
     /** Returns this store's request sender, for use by other APIs on top of the same store. */
-    public Requests requests() {
+    public StoreRequestSender requests() {
         return requests;
     }
 
     @Override
     public FencedLock lock(String name) {
-        return locks.lock(Names.escape(name));
+        return locks.lock(KeyNames.escape(name));
     }
 
     @Override
     public FencedLock lockAt(String name) {
-        return locks.lock(Names.check(name));
+        return locks.lock(KeyNames.check(name));
     }
 
     @Override
     public Election election(String name) {
-        return locks.election(Names.escape(name), keys, watches);
+        return locks.election(KeyNames.escape(name), keys, watches);
     }
 
     @Override
     public Election electionAt(String name) {
-        return locks.election(Names.check(name), keys, watches);
+        return locks.election(KeyNames.check(name), keys, watches);
     }
 
     @Override
     public FencedReadWriteLock readWriteLock(String name) {
-        return locks.readWriteLock(Names.escape(name));
+        return locks.readWriteLock(KeyNames.escape(name));
     }
 
     @Override
     public FencedSemaphore semaphore(String name, int permits) {
-        return locks.semaphore(Names.escape(name), permits);
+        return locks.semaphore(KeyNames.escape(name), permits);
     }
 
     @Override
     public <V> StoreMap<V> map(String name, Codec<V> values) {
-        return new KeyMap<>(name, values, keys, watches, scheduler, requests.timeout(), requests.traces());
+        return new KeyBackedMap<>(name, values, keys, watches, scheduler, requests.timeout(), requests.traces());
     }
 
     @Override
     public Counter counter(String name) {
-        return new KeyCounter(name, keys, scheduler);
+        return new KeyBackedCounter(name, keys, scheduler);
     }
 
     @Override

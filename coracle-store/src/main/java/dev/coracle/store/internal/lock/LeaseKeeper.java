@@ -1,11 +1,11 @@
 package dev.coracle.store.internal.lock;
 
 import dev.coracle.node.Clock;
-import dev.coracle.store.internal.client.Cluster;
-import dev.coracle.store.internal.client.Failures;
-import dev.coracle.store.internal.client.Requests;
-import dev.coracle.store.internal.client.Resender;
-import dev.coracle.store.internal.client.Scheduler;
+import dev.coracle.store.internal.client.IdempotentCommandResender;
+import dev.coracle.store.internal.client.StoreConnection;
+import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreRequestSender;
+import dev.coracle.store.internal.client.StoreStepScheduler;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
@@ -35,9 +35,9 @@ public final class LeaseKeeper {
     /** The maximum timeout of a renewal, which limits how many renewals can be pending. */
     private static final Duration MAX_RENEWAL_TIMEOUT = Duration.ofSeconds(30);
 
-    private final Requests requests;
-    private final Cluster cluster;
-    private final Scheduler scheduler;
+    private final StoreRequestSender requests;
+    private final StoreConnection cluster;
+    private final StoreStepScheduler scheduler;
     private final Clock clock;
     private final Duration ttl;
     private final String processName;
@@ -47,7 +47,8 @@ public final class LeaseKeeper {
 
     private boolean closed;
 
-    public LeaseKeeper(Requests requests, Cluster cluster, Clock clock, Duration ttl, String processName) {
+    public LeaseKeeper(
+            StoreRequestSender requests, StoreConnection cluster, Clock clock, Duration ttl, String processName) {
         this.requests = requests;
         this.cluster = cluster;
         this.clock = clock;
@@ -67,7 +68,7 @@ public final class LeaseKeeper {
     /** Returns the current lease if it is still valid, and otherwise requests a new one. */
     synchronized CompletableFuture<ProcessLease> lease() {
         if (closed) {
-            return CompletableFuture.failedFuture(Failures.stopped());
+            return CompletableFuture.failedFuture(StoreFailures.stopped());
         }
         if (newest == null
                 || newest.isCompletedExceptionally()
@@ -86,7 +87,7 @@ public final class LeaseKeeper {
     }
 
     private ProcessLease keep(Reply.OfLease granted, long sentNanos) {
-        Presence presence = new Presence(granted.lease().id(), processName, requests);
+        ProcessInfoPublisher presence = new ProcessInfoPublisher(granted.lease().id(), processName, requests);
         ProcessLease lease = new ProcessLease(granted, sentNanos, presence, clock);
         scheduler.schedule(new Renewals(lease, sentNanos)::tick, 0);
         return lease;
@@ -108,7 +109,7 @@ public final class LeaseKeeper {
     public CompletableFuture<?> checkHolds() {
         Optional<ProcessLease> lease = granted();
         return lease.isPresent()
-                ? new HoldChecks(lease.get(), requests, ttl).round()
+                ? new LockHoldVerifier(lease.get(), requests, ttl).round()
                 : CompletableFuture.completedFuture(true);
     }
 
@@ -124,7 +125,7 @@ public final class LeaseKeeper {
         }
         return last.thenCompose(lease -> {
             lease.abandon("the store was closed");
-            return Resender.send(cluster, scheduler, new Request.Revoke(lease.id), timeout);
+            return IdempotentCommandResender.send(cluster, scheduler, new Request.Revoke(lease.id), timeout);
         });
     }
 
@@ -136,12 +137,12 @@ public final class LeaseKeeper {
     private final class Renewals {
         private final ProcessLease lease;
         private final List<Renewal> unanswered = new ArrayList<>();
-        private final HoldChecks checks;
+        private final LockHoldVerifier checks;
         private long nextNanos;
 
         Renewals(ProcessLease lease, long grantSentNanos) {
             this.lease = lease;
-            checks = new HoldChecks(lease, requests, ttl);
+            checks = new LockHoldVerifier(lease, requests, ttl);
             nextNanos = grantSentNanos + ttl.toNanos() / 4;
         }
 

@@ -21,11 +21,11 @@ final class ProcessLease {
     private static final String NOT_RENEWED = "its lease was not renewed in time";
 
     /** A claim that holds its lock, with the start of the hold by the wall clock and by the monotonic clock. */
-    record Held(Claim claim, long token, long sinceMillis, long sinceNanos) {}
+    record Held(LockClaim claim, long token, long sinceMillis, long sinceNanos) {}
 
     final long id;
     final long clusterId;
-    final Presence presence;
+    final ProcessInfoPublisher presence;
     private final Clock clock;
     private final long validNanos;
 
@@ -38,12 +38,12 @@ final class ProcessLease {
     private long lastUsedNanos;
 
     /** The claims on this lease. A claim is removed when it is withdrawn, or notified that the lease was abandoned. */
-    private final Set<Claim> claims = new LinkedHashSet<>();
+    private final Set<LockClaim> claims = new LinkedHashSet<>();
 
     /** The claims that hold their locks. Every key is also in {@link #claims}. */
-    private final Map<Claim, Held> holds = new LinkedHashMap<>();
+    private final Map<LockClaim, Held> holds = new LinkedHashMap<>();
 
-    ProcessLease(Reply.OfLease granted, long sentNanos, Presence presence, Clock clock) {
+    ProcessLease(Reply.OfLease granted, long sentNanos, ProcessInfoPublisher presence, Clock clock) {
         this.presence = presence;
         this.clock = clock;
         id = granted.lease().id();
@@ -73,12 +73,12 @@ final class ProcessLease {
     }
 
     /** Adds a claim, unless the lease is no longer valid. */
-    synchronized boolean maybeAdd(Claim claim) {
+    synchronized boolean maybeAdd(LockClaim claim) {
         return isValid() && claims.add(claim);
     }
 
     /** Records that a claim has acquired its lock, unless the claim has been removed in the meantime. */
-    synchronized void onHeld(Claim claim, long token) {
+    synchronized void onHeld(LockClaim claim, long token) {
         if (claims.contains(claim)) {
             holds.put(claim, new Held(claim, token, clock.timeMillis(), clock.nanoTime()));
         }
@@ -92,7 +92,7 @@ final class ProcessLease {
         return List.copyOf(holds.values());
     }
 
-    synchronized void remove(Claim claim) {
+    synchronized void remove(LockClaim claim) {
         holds.remove(claim);
         claims.remove(claim);
         lastUsedNanos = clock.nanoTime();
@@ -126,13 +126,13 @@ final class ProcessLease {
      */
     void abandon(String reason) {
         invalidate(reason);
-        for (Claim claim : claims()) {
+        for (LockClaim claim : claims()) {
             claim.lost.complete(lossReason());
             remove(claim);
         }
     }
 
-    private synchronized List<Claim> claims() {
+    private synchronized List<LockClaim> claims() {
         return List.copyOf(claims);
     }
 }

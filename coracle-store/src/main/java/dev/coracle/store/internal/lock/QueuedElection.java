@@ -9,10 +9,10 @@ import dev.coracle.store.Keys;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.Watch;
-import dev.coracle.store.internal.client.Logging;
-import dev.coracle.store.internal.client.Scheduler;
-import dev.coracle.store.internal.client.Watches;
-import dev.coracle.store.internal.model.Names;
+import dev.coracle.store.internal.client.StoreLogging;
+import dev.coracle.store.internal.client.StoreStepScheduler;
+import dev.coracle.store.internal.client.WatchManager;
+import dev.coracle.store.internal.model.KeyNames;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -30,14 +30,15 @@ import org.slf4j.LoggerFactory;
 
 /** Implements {@link Election} as a lock queue in which the oldest key is the leader. */
 final class QueuedElection implements Election {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(StoreLogging.NAME);
 
-    private final Locks.Contest contest;
+    private final LockManager.AcquisitionQueue contest;
     private final Keys keys;
-    private final Watches watches;
-    private final Scheduler scheduler;
+    private final WatchManager watches;
+    private final StoreStepScheduler scheduler;
 
-    QueuedElection(Locks.Contest contest, Keys keys, Watches watches, Scheduler scheduler) {
+    QueuedElection(
+            LockManager.AcquisitionQueue contest, Keys keys, WatchManager watches, StoreStepScheduler scheduler) {
         this.contest = contest;
         this.keys = keys;
         this.watches = watches;
@@ -46,22 +47,24 @@ final class QueuedElection implements Election {
 
     @Override
     public QueuedHold campaign(String value) throws InterruptedException {
-        return contest.enter(Names.utf8("value", value), Acquisition.FOREVER).orElseThrow();
+        return contest.enter(KeyNames.utf8("value", value), LockAcquisition.FOREVER)
+                .orElseThrow();
     }
 
     @Override
     public Optional<Hold> tryCampaign(String value, Duration timeout) throws InterruptedException {
-        return contest.enter(Names.utf8("value", value), Locks.nanosOf(timeout)).map(Hold.class::cast);
+        return contest.enter(KeyNames.utf8("value", value), LockManager.nanosOf(timeout))
+                .map(Hold.class::cast);
     }
 
     @Override
     public CompletableFuture<Hold> campaignAsync(String value) {
-        return contest.enterAsync(Names.utf8("value", value));
+        return contest.enterAsync(KeyNames.utf8("value", value));
     }
 
     @Override
     public CompletableFuture<Optional<Hold>> tryCampaignAsync(String value, Duration timeout) {
-        return contest.enterAsync(Names.utf8("value", value), timeout);
+        return contest.enterAsync(KeyNames.utf8("value", value), timeout);
     }
 
     @Override

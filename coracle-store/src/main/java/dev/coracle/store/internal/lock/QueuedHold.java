@@ -5,8 +5,8 @@ import dev.coracle.store.Hold;
 import dev.coracle.store.HoldLostException;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.client.ApplicationFuture;
-import dev.coracle.store.internal.client.Scheduler;
-import dev.coracle.store.internal.model.Names;
+import dev.coracle.store.internal.client.StoreStepScheduler;
+import dev.coracle.store.internal.model.KeyNames;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -22,9 +22,9 @@ final class QueuedHold implements Hold {
 
     private static final String FOUND_DELETED = "its key was deleted, or its lease was revoked";
 
-    private final Claim claim;
+    private final LockClaim claim;
     private final long token;
-    private final Scheduler scheduler;
+    private final StoreStepScheduler scheduler;
     private final Duration releaseTimeout;
 
     /**
@@ -45,8 +45,8 @@ final class QueuedHold implements Hold {
     private final AtomicBoolean closed = new AtomicBoolean();
 
     QueuedHold(
-            Acquisition.Won won,
-            Scheduler scheduler,
+            LockAcquisition.Won won,
+            StoreStepScheduler scheduler,
             Duration releaseTimeout,
             Runnable onEnd,
             Consumer<String> onLoss) {
@@ -168,7 +168,7 @@ final class QueuedHold implements Hold {
     }
 
     HoldLostException lostException() {
-        return new HoldLostException("the hold of " + Names.quote(claim.key) + " with token " + token + " is lost: "
+        return new HoldLostException("the hold of " + KeyNames.quote(claim.key) + " with token " + token + " is lost: "
                 + end.getNow(Optional.empty())
                         .orElse(claim.wasFoundDeleted() ? FOUND_DELETED : claim.lease.lossReason())
                 + ". Another process may have had it meanwhile");
@@ -176,6 +176,6 @@ final class QueuedHold implements Hold {
 
     @Override
     public String toString() {
-        return "hold of " + Names.quote(claim.key) + " with token " + token;
+        return "hold of " + KeyNames.quote(claim.key) + " with token " + token;
     }
 }

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.coracle.store.FencedLock;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.model.Names;
+import dev.coracle.store.internal.model.KeyNames;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements {@link FencedLock} as a queue of keys, and makes it reentrant per thread. */
 final class QueuedLock implements FencedLock {
-    private final Locks.Contest contest;
-    private final ThreadHolds threads;
+    private final LockManager.AcquisitionQueue contest;
+    private final ReentrantHoldCounts threads;
 
     /**
      * The key range of the other half of a read-write lock, or null for a plain lock. A thread that has locked both
@@ -25,33 +25,37 @@ final class QueuedLock implements FencedLock {
 
     private final boolean forReaders;
 
-    QueuedLock(Locks.Contest contest, ThreadHolds threads) {
+    QueuedLock(LockManager.AcquisitionQueue contest, ReentrantHoldCounts threads) {
         this(contest, threads, null, false);
     }
 
-    private QueuedLock(Locks.Contest contest, ThreadHolds threads, @Nullable Span otherHalf, boolean forReaders) {
+    private QueuedLock(
+            LockManager.AcquisitionQueue contest,
+            ReentrantHoldCounts threads,
+            @Nullable Span otherHalf,
+            boolean forReaders) {
         this.contest = contest;
         this.threads = threads;
         this.otherHalf = otherHalf;
         this.forReaders = forReaders;
     }
 
-    static QueuedLock forReaders(Locks.Contest contest, ThreadHolds threads, Span writers) {
+    static QueuedLock forReaders(LockManager.AcquisitionQueue contest, ReentrantHoldCounts threads, Span writers) {
         return new QueuedLock(contest, threads, writers, true);
     }
 
-    static QueuedLock forWriters(Locks.Contest contest, ThreadHolds threads, Span readers) {
+    static QueuedLock forWriters(LockManager.AcquisitionQueue contest, ReentrantHoldCounts threads, Span readers) {
         return new QueuedLock(contest, threads, readers, false);
     }
 
     @Override
     public Hold acquire() throws InterruptedException {
-        return contest.enter(ByteString.EMPTY, Acquisition.FOREVER).orElseThrow();
+        return contest.enter(ByteString.EMPTY, LockAcquisition.FOREVER).orElseThrow();
     }
 
     @Override
     public Optional<Hold> tryAcquire(Duration timeout) throws InterruptedException {
-        return contest.enter(ByteString.EMPTY, Locks.nanosOf(timeout)).map(Hold.class::cast);
+        return contest.enter(ByteString.EMPTY, LockManager.nanosOf(timeout)).map(Hold.class::cast);
     }
 
     @Override
@@ -71,12 +75,12 @@ final class QueuedLock implements FencedLock {
 
     @Override
     public void lock() {
-        var unused = maybeReenter() || maybeOwn(contest.enterUninterruptibly(Acquisition.FOREVER));
+        var unused = maybeReenter() || maybeOwn(contest.enterUninterruptibly(LockAcquisition.FOREVER));
     }
 
     @Override
     public void lockInterruptibly() throws InterruptedException {
-        var unused = lockWithin(Acquisition.FOREVER);
+        var unused = lockWithin(LockAcquisition.FOREVER);
     }
 
     @Override
@@ -86,7 +90,7 @@ final class QueuedLock implements FencedLock {
 
     @Override
     public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
-        return lockWithin(Locks.nanosOf(Duration.ofNanos(unit.toNanos(time))));
+        return lockWithin(LockManager.nanosOf(Duration.ofNanos(unit.toNanos(time))));
     }
 
     private boolean lockWithin(long timeoutNanos) throws InterruptedException {
@@ -148,6 +152,6 @@ final class QueuedLock implements FencedLock {
 
     @Override
     public String toString() {
-        return "the lock " + Names.quote(contest.queue.key());
+        return "the lock " + KeyNames.quote(contest.queue.key());
     }
 }

@@ -2,39 +2,41 @@ package dev.coracle.store.internal.lock;
 
 import dev.coracle.store.FencedSemaphore;
 import dev.coracle.store.Hold;
-import dev.coracle.store.internal.model.Names;
+import dev.coracle.store.internal.model.KeyNames;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Implements {@link FencedSemaphore} as a queue of keys. */
 final class QueuedSemaphore implements FencedSemaphore {
-    private final Locks.Contest contest;
-    private final Permits permits;
+    private final LockManager.AcquisitionQueue contest;
+    private final SemaphoreAdmissionRule permits;
 
-    QueuedSemaphore(Locks.Contest contest, Permits permits) {
+    QueuedSemaphore(LockManager.AcquisitionQueue contest, SemaphoreAdmissionRule permits) {
         this.contest = contest;
         this.permits = permits;
     }
 
     @Override
     public Hold acquire() throws InterruptedException {
-        return contest.enter(Permits.EXCHANGEABLE, Acquisition.FOREVER).orElseThrow();
+        return contest.enter(SemaphoreAdmissionRule.EXCHANGEABLE, LockAcquisition.FOREVER)
+                .orElseThrow();
     }
 
     @Override
     public Optional<Hold> tryAcquire(Duration timeout) throws InterruptedException {
-        return contest.enter(Permits.EXCHANGEABLE, Locks.nanosOf(timeout)).map(Hold.class::cast);
+        return contest.enter(SemaphoreAdmissionRule.EXCHANGEABLE, LockManager.nanosOf(timeout))
+                .map(Hold.class::cast);
     }
 
     @Override
     public CompletableFuture<Hold> acquireAsync() {
-        return contest.enterAsync(Permits.EXCHANGEABLE);
+        return contest.enterAsync(SemaphoreAdmissionRule.EXCHANGEABLE);
     }
 
     @Override
     public CompletableFuture<Optional<Hold>> tryAcquireAsync(Duration timeout) {
-        return contest.enterAsync(Permits.EXCHANGEABLE, timeout);
+        return contest.enterAsync(SemaphoreAdmissionRule.EXCHANGEABLE, timeout);
     }
 
     @Override
@@ -44,6 +46,6 @@ final class QueuedSemaphore implements FencedSemaphore {
 
     @Override
     public String toString() {
-        return "the semaphore " + Names.quote(contest.queue.key());
+        return "the semaphore " + KeyNames.quote(contest.queue.key());
     }
 }

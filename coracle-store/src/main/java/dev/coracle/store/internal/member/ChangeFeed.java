@@ -2,8 +2,8 @@ package dev.coracle.store.internal.member;
 
 import dev.coracle.store.Event;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.model.History;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.RevisionHistory;
+import dev.coracle.store.internal.model.StoreState;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -31,29 +31,29 @@ public final class ChangeFeed {
      */
     private static final int MAX_COMPARED = 1024;
 
-    private final Waiters waiters;
-    private final QueueIndex queues;
+    private final KeyChangeWaiters waiters;
+    private final LockQueueIndex queues;
 
     /** The states before the latest compactions, oldest first. Guarded by this, like the fields below. */
-    private final Deque<State> kept = new ArrayDeque<>();
+    private final Deque<StoreState> kept = new ArrayDeque<>();
 
     /** The number of kept states that were added since {@link #sweptNanos}. */
     private int fresh;
 
     private long sweptNanos;
 
-    ChangeFeed(State state, long nowNanos) {
-        waiters = new Waiters(state);
-        queues = new QueueIndex(() -> state().history(), nowNanos);
+    ChangeFeed(StoreState state, long nowNanos) {
+        waiters = new KeyChangeWaiters(state);
+        queues = new LockQueueIndex(() -> state().history(), nowNanos);
         sweptNanos = nowNanos;
     }
 
     /** Returns the latest state. The listeners for all of its events have already been called. */
-    public State state() {
+    public StoreState state() {
         return waiters.state();
     }
 
-    public QueueIndex queues() {
+    public LockQueueIndex queues() {
         return queues;
     }
 
@@ -63,12 +63,12 @@ public final class ChangeFeed {
      *
      * @param floor the oldest revision of the history when the watch started; earlier revisions are never served
      */
-    public State stateFor(long revision, long floor, State newest) {
+    public StoreState stateFor(long revision, long floor, StoreState newest) {
         if (revision > newest.history().oldest()) {
             return newest;
         }
         synchronized (this) {
-            for (State state : kept) {
+            for (StoreState state : kept) {
                 long oldest = state.history().oldest();
                 if (floor <= oldest
                         && oldest <= revision
@@ -89,15 +89,15 @@ public final class ChangeFeed {
      * @return an action that cancels the wait, or null if such an event may exist already
      */
     public synchronized @Nullable Runnable await(Span span, long revision, LongConsumer listener) {
-        State state = waiters.state();
+        StoreState state = waiters.state();
         if (!isQuiet(state.history(), span, revision)) {
             return null;
         }
-        Waiters.Wait wait = waiters.maybeAdd(List.of(span), state, (later, quiet) -> listener.accept(quiet));
+        KeyChangeWaiters.Wait wait = waiters.maybeAdd(List.of(span), state, (later, quiet) -> listener.accept(quiet));
         return wait == null ? null : () -> waiters.remove(wait);
     }
 
-    private static boolean isQuiet(History history, Span span, long from) {
+    private static boolean isQuiet(RevisionHistory history, Span span, long from) {
         if (from < history.oldest()) {
             return false;
         }
@@ -112,8 +112,8 @@ public final class ChangeFeed {
         return true;
     }
 
-    synchronized void advance(State next, List<Event> events) {
-        State before = waiters.state();
+    synchronized void advance(StoreState next, List<Event> events) {
+        StoreState before = waiters.state();
         if (next.history().oldest() > before.history().oldest()) {
             while (kept.size() == MAX_KEPT
                     || (!kept.isEmpty()
@@ -126,7 +126,7 @@ public final class ChangeFeed {
         waiters.advance(next, events);
     }
 
-    synchronized void replace(State next) {
+    synchronized void replace(StoreState next) {
         kept.clear();
         waiters.replace(next);
     }

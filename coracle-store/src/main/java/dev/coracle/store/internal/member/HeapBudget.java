@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.member;
 
 import dev.coracle.Heap;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 
 /**
  * Calculates how much of one member's heap the store's keys, leases and history may use.
@@ -39,7 +39,7 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
     }
 
     /** Returns the heap usage of the current keys and leases. */
-    long usedBytes(State state) {
+    long usedBytes(StoreState state) {
         return state.live().on(heap) + (alone ? DELETION_BYTES * state.keys().size() : 0);
     }
 
@@ -51,20 +51,20 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
         return Math.max(leastHistoryBytes(), stateBytes() - leastHistoryBytes());
     }
 
-    long freeBytes(State state) {
+    long freeBytes(StoreState state) {
         return limitBytes() - usedBytes(state);
     }
 
     /** Returns the space that is left for the history and for writes in flight. */
-    long historyBytes(State state) {
+    long historyBytes(StoreState state) {
         return Math.max(stateBytes() - usedBytes(state), leastHistoryBytes());
     }
 
     /**
-     * Returns how much space the history and other writes may take before a write with this {@link WriteCost} is held
+     * Returns how much space the history and other writes may take before a write with this {@link WriteHeapCost} is held
      * back.
      */
-    long roomBeside(long cost, State state) {
+    long roomBeside(long cost, StoreState state) {
         return historyBytes(state) + (cost <= SMALL_BYTES ? leastHistoryBytes() : 0);
     }
 

@@ -3,10 +3,10 @@ package dev.coracle.store.internal.member;
 import dev.coracle.node.Clock;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
+import dev.coracle.store.internal.model.KeyNames;
 import dev.coracle.store.internal.model.LeaseState;
-import dev.coracle.store.internal.model.Names;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -97,13 +97,13 @@ final class LeaseTimer {
      * Updates the timers of the leases that a command has renewed, aged or ended, and prioritizes those with which it
      * joined a lock's queue.
      */
-    void note(State state, List<Long> ids) {
+    void note(StoreState state, List<Long> ids) {
         ids.forEach(id -> note(id, state.leases().get(id)));
         if (state.revision() != seenRevision) {
             seenRevision = state.revision();
             for (Event event : state.history().eventsAt(seenRevision)) {
                 KeyValue entry = event.entry();
-                if (entry.lease() != 0 && Names.isQueueKey(entry.key(), entry.lease())) {
+                if (entry.lease() != 0 && KeyNames.isQueueKey(entry.key(), entry.lease())) {
                     prefer(entry.lease());
                 }
             }
@@ -111,12 +111,12 @@ final class LeaseTimer {
     }
 
     /** Restarts the timers of all leases after a snapshot was restored. */
-    synchronized void restart(State state) {
+    synchronized void restart(StoreState state) {
         notes.clear();
         byDue.values().forEach(NavigableSet::clear);
         state.leases().forEach((id, lease) -> {
             note(id, lease);
-            if (lease.keys().stream().anyMatch(key -> Names.isQueueKey(key, id))) {
+            if (lease.keys().stream().anyMatch(key -> KeyNames.isQueueKey(key, id))) {
                 prefer(id);
             }
         });

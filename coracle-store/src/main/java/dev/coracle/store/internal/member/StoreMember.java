@@ -5,7 +5,7 @@ import dev.coracle.Raft;
 import dev.coracle.World;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;
-import dev.coracle.store.internal.client.Cluster;
+import dev.coracle.store.internal.client.StoreConnection;
 import dev.coracle.store.internal.model.LeaseState;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
@@ -17,20 +17,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** A running member of a store. While it is the leader, it records the cluster ID in the state and expires leases. */
-public final class StoreMember implements Cluster {
+public final class StoreMember implements StoreConnection {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** The timeout of the leader's own commands. They are idempotent, so they can be retried early. */
     private static final Duration DUTY_TIMEOUT = Duration.ofSeconds(1);
 
     private final Raft<Request, Reply, ?> raft;
-    private final StoreMachine machine;
+    private final StoreStateMachine machine;
     private final World world;
     private final World.Worker ticker;
-    private final Questions questions;
-    private final HeapKeeper heaps;
-    private final OwnWrites ownWrites;
-    private final OwnQuestions ownQuestions;
+    private final StoreQueryHandler questions;
+    private final HeapBudgetMonitor heaps;
+    private final LocalWriteLimiter ownWrites;
+    private final LocalQueryRouter ownQuestions;
 
     // Used only on the ticker thread.
     private boolean leads;
@@ -40,9 +40,9 @@ public final class StoreMember implements Cluster {
     /**
      * Starts the store's background work on a running member.
      *
-     * @param raft a member that was started with this machine and with the settings of {@link StoreMachine#configure}
+     * @param raft a member that was started with this machine and with the settings of {@link StoreStateMachine#configure}
      */
-    public StoreMember(Raft<Request, Reply, ?> raft, StoreMachine machine, World world) {
+    public StoreMember(Raft<Request, Reply, ?> raft, StoreStateMachine machine, World world) {
         this(raft, machine, world, false);
     }
 
@@ -51,17 +51,17 @@ public final class StoreMember implements Cluster {
      *
      * @param hosted whether the members are replicas on hosts, and therefore share their heaps with other groups
      */
-    StoreMember(Raft<Request, Reply, ?> raft, StoreMachine machine, World world, boolean hosted) {
+    StoreMember(Raft<Request, Reply, ?> raft, StoreStateMachine machine, World world, boolean hosted) {
         this.raft = raft;
         this.machine = machine;
         this.world = world;
         ticker = world.threads().worker("coracle-store-leases");
-        questions = new Questions(
+        questions = new StoreQueryHandler(
                 machine.waiters(), machine.leases(), machine.feed().queues(), world.threads(), world.clock());
-        heaps = new HeapKeeper(
+        heaps = new HeapBudgetMonitor(
                 raft, machine, world.threads().heap(), hosted, world.clock().nanoTime());
-        ownWrites = new OwnWrites(machine.gate());
-        ownQuestions = new OwnQuestions(raft, machine, world);
+        ownWrites = new LocalWriteLimiter(machine.gate());
+        ownQuestions = new LocalQueryRouter(raft, machine, world);
         machine.open(raft.clusterId(), questions);
         ticker.execute(this::tick);
         ticker.repeat(this::tick, TICK_NANOS);
@@ -77,7 +77,7 @@ public final class StoreMember implements Cluster {
                 world.clock(), world.disk(), world.random(), world.threads().reserved(), world.networks());
     }
 
-    public StoreMachine machine() {
+    public StoreStateMachine machine() {
         return machine;
     }
 

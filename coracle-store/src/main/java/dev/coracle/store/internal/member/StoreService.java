@@ -15,30 +15,30 @@ import org.jspecify.annotations.Nullable;
  * Runs the store as a group on a host. Each start of a replica gets a new state machine and {@link StoreMember}, which
  * stops with the replica.
  */
-public final class StoreService implements GroupService<Request, Reply, StoreMachine> {
+public final class StoreService implements GroupService<Request, Reply, StoreStateMachine> {
     /**
      * The name of the store's group and of its type. It equals the name of the cluster kind, by which clients find the
      * group.
      */
     public static final String GROUP = "store";
 
-    public static final GroupType<Request, Reply, StoreMachine> TYPE = GroupType.ofService(
+    public static final GroupType<Request, Reply, StoreStateMachine> TYPE = GroupType.ofService(
                     GROUP, StoreService::new, Wire.REQUESTS, Wire.REPLIES)
             .kind(ClusterKind.STORE)
             .requestObserver(TracedCall.REQUESTS)
             .maxEntryBytes(Wire.MAX_ENTRY_BYTES);
 
     private final World world;
-    private final StoreMachine machine;
+    private final StoreStateMachine machine;
     private volatile @Nullable StoreMember member;
 
     private StoreService(World world) {
         this.world = StoreMember.reserved(world);
-        machine = new StoreMachine(world.clock());
+        machine = new StoreStateMachine(world.clock());
     }
 
     @Override
-    public StoreMachine machine() {
+    public StoreStateMachine machine() {
         return machine;
     }
 
@@ -48,7 +48,7 @@ public final class StoreService implements GroupService<Request, Reply, StoreMac
     }
 
     @Override
-    public void start(Raft<Request, Reply, StoreMachine> replica) {
+    public void start(Raft<Request, Reply, StoreStateMachine> replica) {
         member = new StoreMember(replica, machine, world, true);
     }
 

@@ -25,7 +25,7 @@ final class EventIndex {
     private final List<Event> byKey = new ArrayList<>();
 
     /** Indexes {@code count} revisions of one block, from {@code first} on. The history must have all of them. */
-    EventIndex(History history, long first, int count) {
+    EventIndex(RevisionHistory history, long first, int count) {
         for (long revision = first; revision < first + count; revision++) {
             List<Event> events = history.eventsAt(revision);
             if (byKey.size() + events.size() > MAX_EVENTS) {

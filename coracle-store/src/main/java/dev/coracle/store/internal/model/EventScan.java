@@ -19,7 +19,7 @@ public final class EventScan {
      */
     private static final int FEW_EVENTS = 16;
 
-    private final History history;
+    private final RevisionHistory history;
     private final Span span;
 
     /** The first revision of the block that {@link #untouched} describes. */
@@ -27,7 +27,7 @@ public final class EventScan {
 
     private BitSet untouched = new BitSet(0);
 
-    public EventScan(History history, Span span) {
+    public EventScan(RevisionHistory history, Span span) {
         this.history = history;
         this.span = span;
     }

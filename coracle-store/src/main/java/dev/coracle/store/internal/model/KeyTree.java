@@ -21,7 +21,7 @@ final class KeyTree {
     /** The lowest key of each item, ascending. */
     private final byte[][] keys;
 
-    /** The {@link KeyHints} for {@link #keys}. */
+    /** The {@link KeyTreeSearchHints} for {@link #keys}. */
     private final byte[] hints;
 
     /**
@@ -36,7 +36,7 @@ final class KeyTree {
     private final int size;
 
     private KeyTree(byte[][] keys, Object[] items, boolean leaf, int size) {
-        this(keys, KeyHints.of(keys), items, leaf, size);
+        this(keys, KeyTreeSearchHints.of(keys), items, leaf, size);
     }
 
     private KeyTree(byte[][] keys, byte[] hints, Object[] items, boolean leaf, int size) {
@@ -130,7 +130,8 @@ final class KeyTree {
 
     /** Returns a copy of this leaf after the entry at {@code place} was inserted or removed. */
     private KeyTree withEntries(int place, byte[][] newKeys, Object[] entries) {
-        return new KeyTree(newKeys, KeyHints.afterChange(hints, size, newKeys, place), entries, true, entries.length);
+        return new KeyTree(
+                newKeys, KeyTreeSearchHints.afterChange(hints, size, newKeys, place), entries, true, entries.length);
     }
 
     private KeyTree withChild(int place, KeyTree child) {
@@ -207,7 +208,7 @@ final class KeyTree {
     }
 
     private int search(byte[] key) {
-        return KeyHints.search(hints, keys, items.length, key);
+        return KeyTreeSearchHints.search(hints, keys, items.length, key);
     }
 
     /** An iterator over a range of ranks, which descends from the root once per leaf. */

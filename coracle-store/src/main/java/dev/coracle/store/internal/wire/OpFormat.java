@@ -9,7 +9,7 @@ import dev.coracle.codec.ProtobufWriter;
 import dev.coracle.store.Compare;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.model.Validation;
+import dev.coracle.store.internal.model.StoreRequestValidator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -260,11 +260,11 @@ public final class OpFormat {
         }
 
         /**
-         * Adds an element unless the list already exceeds the limit. One extra element is enough for {@link Validation}
+         * Adds an element unless the list already exceeds the limit. One extra element is enough for {@link StoreRequestValidator}
          * to refuse it.
          */
         private static <T> void addUnlessTooMany(List<T> list, T element) {
-            if (list.size() <= Validation.MAX_OPERATIONS) {
+            if (list.size() <= StoreRequestValidator.MAX_OPERATIONS) {
                 list.add(element);
             }
         }
@@ -298,7 +298,7 @@ public final class OpFormat {
             Op op = null;
             for (int number = in.next(); number != 0; number = in.next()) {
                 // Skip anything nested deeper than this, since Validation refuses it anyway.
-                switch (depth > Validation.MAX_OPERATIONS ? 0 : number) {
+                switch (depth > StoreRequestValidator.MAX_OPERATIONS ? 0 : number) {
                     case 1 -> op = in.message(GET, "RequestOp.request_range");
                     case 2 -> op = in.message(PUT, "RequestOp.request_put");
                     case 3 -> op = in.message(DELETE, "RequestOp.request_delete_range");

@@ -15,7 +15,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 
 /**
- * Encodes replies as {@link Envelope}s. Client sessions store these bytes, so the meaning of a kind must never change.
+ * Encodes replies as {@link StoreMessageEnvelope}s. Client sessions store these bytes, so the meaning of a kind must never change.
  */
 final class ReplyCodec implements Codec<Reply> {
     private static final int REFUSED = 1;
@@ -48,9 +48,9 @@ final class ReplyCodec implements Codec<Reply> {
         int header = 1 + CodedOutputStream.computeUInt64SizeNoTag(revision);
         int txn = 2 * header + 10;
         ByteBuffer out = ByteBuffer.allocate(5 + CodedOutputStream.computeUInt64SizeNoTag(clusterId) + txn);
-        number(out, Envelope.KIND, RAN);
-        number(out, Envelope.NUMBERS, clusterId);
-        head(out, Envelope.RESULT, txn);
+        number(out, StoreMessageEnvelope.KIND, RAN);
+        number(out, StoreMessageEnvelope.NUMBERS, clusterId);
+        head(out, StoreMessageEnvelope.RESULT, txn);
         head(out, 1, header); // TxnResponse.header
         number(out, 3, revision);
         number(out, 2, 1); // TxnResponse.succeeded
@@ -74,18 +74,19 @@ final class ReplyCodec implements Codec<Reply> {
         out.put((byte) rest);
     }
 
-    static Envelope wrap(Reply reply) {
+    static StoreMessageEnvelope wrap(Reply reply) {
         if (reply instanceof Reply.Ran ran) {
-            Envelope message = new Envelope(RAN, ran.clusterId());
+            StoreMessageEnvelope message = new StoreMessageEnvelope(RAN, ran.clusterId());
             message.result = ran.result();
             return message;
         } else if (reply instanceof Reply.Refused refused) {
-            return new Envelope(REFUSED, Wire.numberOf(refused.kind())).with(ByteString.copyFromUtf8(refused.text()));
+            return new StoreMessageEnvelope(REFUSED, Wire.numberOf(refused.kind()))
+                    .with(ByteString.copyFromUtf8(refused.text()));
         } else if (reply instanceof Reply.Done done) {
-            return new Envelope(DONE, done.revision());
+            return new StoreMessageEnvelope(DONE, done.revision());
         } else if (reply instanceof Reply.OfLease of) {
             Lease lease = of.lease();
-            Envelope message = new Envelope(
+            StoreMessageEnvelope message = new StoreMessageEnvelope(
                     LEASE,
                     of.clusterId(),
                     of.revision(),
@@ -96,7 +97,7 @@ final class ReplyCodec implements Codec<Reply> {
             return message;
         } else if (reply instanceof Reply.Status of) {
             StoreStatus status = of.status();
-            return new Envelope(
+            return new StoreMessageEnvelope(
                     STATUS,
                     status.revision(),
                     status.compactedRevision(),
@@ -108,16 +109,17 @@ final class ReplyCodec implements Codec<Reply> {
                     status.limits().historyBytes());
         } else if (reply instanceof Reply.Changes changes) {
             Request.Cursor next = changes.next();
-            Envelope message = new Envelope(CHANGES, next.clusterId(), next.revision(), next.skip());
+            StoreMessageEnvelope message =
+                    new StoreMessageEnvelope(CHANGES, next.clusterId(), next.revision(), next.skip());
             message.events.addAll(changes.events());
             return message;
         }
-        return new Envelope(TURN, Wire.numberOf((Reply.Turn) reply));
+        return new StoreMessageEnvelope(TURN, Wire.numberOf((Reply.Turn) reply));
     }
 
     @Override
     public Reply decode(byte[] bytes) {
-        Envelope in = Envelope.decode(bytes);
+        StoreMessageEnvelope in = StoreMessageEnvelope.decode(bytes);
         return switch (in.kind == (int) in.kind ? (int) in.kind : 0) {
             case REFUSED ->
                 new Reply.Refused(readKind(in.number(0)), in.bytes(0).toStringUtf8());

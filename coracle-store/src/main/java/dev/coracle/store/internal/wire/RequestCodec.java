@@ -11,8 +11,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Encodes requests as {@link Envelope}s. Logs store these bytes, so the meaning of a kind must never change. See
- * {@link Levels}.
+ * Encodes requests as {@link StoreMessageEnvelope}s. Logs store these bytes, so the meaning of a kind must never change. See
+ * {@link RequestFormatLevels}.
  */
 final class RequestCodec implements Codec.Leveled<Request> {
     static final int WRITE = 1;
@@ -31,20 +31,20 @@ final class RequestCodec implements Codec.Leveled<Request> {
     static final int AWAIT_TURN = 36;
     static final int AWAIT_CHANGES = 37;
 
-    private final Schema schema;
+    private final StoreRequestSchema schema;
 
-    RequestCodec(Schema schema) {
+    RequestCodec(StoreRequestSchema schema) {
         this.schema = schema;
     }
 
     @Override
     public int levelOf(Request request) {
-        if (schema.highestLevel() == Levels.FIRST) {
+        if (schema.highestLevel() == RequestFormatLevels.FIRST) {
             return 0;
         }
-        Envelope message = wrap(request);
+        StoreMessageEnvelope message = wrap(request);
         int level = schema.scan(message.kind, message.encode()).level();
-        return level == Levels.FIRST ? 0 : level;
+        return level == RequestFormatLevels.FIRST ? 0 : level;
     }
 
     @Override
@@ -52,66 +52,67 @@ final class RequestCodec implements Codec.Leveled<Request> {
         return wrap(request).encode();
     }
 
-    private static Envelope wrap(Request request) {
+    private static StoreMessageEnvelope wrap(Request request) {
         return request instanceof Request.Command command ? wrap(command) : wrap((Request.Question) request);
     }
 
-    private static Envelope wrap(Request.Command command) {
+    private static StoreMessageEnvelope wrap(Request.Command command) {
         if (command instanceof Request.Write write) {
-            return new Envelope(WRITE).with(write.txn());
+            return new StoreMessageEnvelope(WRITE).with(write.txn());
         } else if (command instanceof Request.Grant grant) {
-            return new Envelope(GRANT, grant.id(), grant.ttlMillis());
+            return new StoreMessageEnvelope(GRANT, grant.id(), grant.ttlMillis());
         } else if (command instanceof Request.Renew renew) {
-            return new Envelope(RENEW, renew.id());
+            return new StoreMessageEnvelope(RENEW, renew.id());
         } else if (command instanceof Request.Revoke revoke) {
-            return new Envelope(REVOKE, revoke.id());
+            return new StoreMessageEnvelope(REVOKE, revoke.id());
         } else if (command instanceof Request.Age age) {
-            Envelope message = new Envelope(AGE);
+            StoreMessageEnvelope message = new StoreMessageEnvelope(AGE);
             age.leases()
                     .forEach(each -> Collections.addAll(message.numbers, each.id(), each.stamp(), each.passedMillis()));
             return message;
         } else if (command instanceof Request.Compact compact) {
-            return new Envelope(COMPACT, compact.revision());
+            return new StoreMessageEnvelope(COMPACT, compact.revision());
         } else if (command instanceof Request.Begin begin) {
             // NB: the framework's SmallRevisions writes and recognizes these bytes too.
-            return new Envelope(BEGIN, begin.clusterId());
+            return new StoreMessageEnvelope(BEGIN, begin.clusterId());
         } else if (command instanceof Request.SetLimits change) {
-            return new Envelope(
+            return new StoreMessageEnvelope(
                     SET_LIMITS, change.limits().liveBytes(), change.limits().historyBytes());
         }
         Request.Advertise advertise = (Request.Advertise) command;
-        Envelope message = new Envelope(ADVERTISE, advertise.member()).with(ByteString.copyFromUtf8(advertise.text()));
+        StoreMessageEnvelope message =
+                new StoreMessageEnvelope(ADVERTISE, advertise.member()).with(ByteString.copyFromUtf8(advertise.text()));
         message.numbers.addAll(advertise.members());
         return message;
     }
 
-    private static Envelope wrap(Request.Question question) {
+    private static StoreMessageEnvelope wrap(Request.Question question) {
         if (question instanceof Request.Read read) {
-            return new Envelope(READ).with(read.txn());
+            return new StoreMessageEnvelope(READ).with(read.txn());
         } else if (question instanceof Request.Page page) {
-            return new Envelope(PAGE).with(Op.all(page.get()));
+            return new StoreMessageEnvelope(PAGE).with(Op.all(page.get()));
         } else if (question instanceof Request.Inspect inspect) {
-            return new Envelope(INSPECT, inspect.id(), inspect.withKeys() ? 1 : 0);
+            return new StoreMessageEnvelope(INSPECT, inspect.id(), inspect.withKeys() ? 1 : 0);
         } else if (question instanceof Request.AwaitTurn turn) {
-            return new Envelope(AWAIT_TURN, turn.createRevision())
+            return new StoreMessageEnvelope(AWAIT_TURN, turn.createRevision())
                     .with(turn.queue().key(), turn.queue().end(), turn.key());
         } else if (question instanceof Request.AwaitChanges changes) {
             Request.Cursor from = changes.from();
-            return new Envelope(AWAIT_CHANGES, from.clusterId(), from.revision(), from.skip())
+            return new StoreMessageEnvelope(AWAIT_CHANGES, from.clusterId(), from.revision(), from.skip())
                     .with(changes.span().key(), changes.span().end());
         }
-        return new Envelope(STATUS);
+        return new StoreMessageEnvelope(STATUS);
     }
 
     @Override
     public Request decode(byte[] bytes) {
-        Envelope in = Envelope.decode(bytes);
+        StoreMessageEnvelope in = StoreMessageEnvelope.decode(bytes);
         Request known = read(in);
         String unknown = schema.scan(in.kind, bytes).unknown();
         return unknown == null ? known : new Request.Partial(known, unknown);
     }
 
-    private static Request read(Envelope in) {
+    private static Request read(StoreMessageEnvelope in) {
         return switch (in.kind == (int) in.kind ? (int) in.kind : 0) {
             case WRITE -> new Request.Write(in.present(in.txn, "transaction"));
             case GRANT -> new Request.Grant(in.number(0), in.number(1));
@@ -139,7 +140,7 @@ final class RequestCodec implements Codec.Leveled<Request> {
         };
     }
 
-    private static Request readAge(Envelope in) {
+    private static Request readAge(StoreMessageEnvelope in) {
         List<Request.Aging> leases = new ArrayList<>();
         for (int i = 0; i < in.numbers.size(); i += 3) {
             leases.add(new Request.Aging(in.number(i), in.number(i + 1), in.number(i + 2)));
@@ -147,7 +148,7 @@ final class RequestCodec implements Codec.Leveled<Request> {
         return new Request.Age(leases);
     }
 
-    private static Request readPage(Envelope in) {
+    private static Request readPage(StoreMessageEnvelope in) {
         List<Op> operations = in.present(in.txn, "transaction").success();
         return new Request.Page(in.present(
                 !operations.isEmpty() && operations.get(0) instanceof Op.Get get ? get : null, "read"));

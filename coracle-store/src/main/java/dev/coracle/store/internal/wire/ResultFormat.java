@@ -9,7 +9,7 @@ import dev.coracle.codec.ProtobufWriter;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Result;
-import dev.coracle.store.internal.model.Validation;
+import dev.coracle.store.internal.model.StoreRequestValidator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -159,8 +159,8 @@ public final class ResultFormat {
 
         @Override
         protected Result read(ProtobufReader in) throws CodecException {
-            if (depth > Validation.MAX_OPERATIONS) {
-                throw in.malformed("ResponseOp", "more than " + Validation.MAX_OPERATIONS + " levels");
+            if (depth > StoreRequestValidator.MAX_OPERATIONS) {
+                throw in.malformed("ResponseOp", "more than " + StoreRequestValidator.MAX_OPERATIONS + " levels");
             }
             Result result = null;
             for (int number = in.next(); number != 0; number = in.next()) {

@@ -6,10 +6,10 @@ import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreLimits;
-import dev.coracle.store.internal.model.History;
 import dev.coracle.store.internal.model.Keyspace;
 import dev.coracle.store.internal.model.LeaseState;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.RevisionHistory;
+import dev.coracle.store.internal.model.StoreState;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
@@ -33,7 +33,7 @@ import java.util.TreeMap;
  * oldest revision, whether it is compacted, its keys, its events, the events of each later revision
  * </pre>
  *
- * <p>The framework's {@code SmallRevisions} has its own parser for this format, up to the oldest revision, since the
+ * <p>The framework's {@code StoreRevisionLimiter} has its own parser for this format, up to the oldest revision, since the
  * tools run without the store's classes. Change both together; {@code SmallRevisionsTest} checks that they agree.
  */
 public final class SnapshotFormat {
@@ -43,7 +43,7 @@ public final class SnapshotFormat {
 
     private SnapshotFormat() {}
 
-    public static void write(State state, OutputStream target) throws IOException {
+    public static void write(StoreState state, OutputStream target) throws IOException {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(target));
         out.writeInt(MAGIC);
         out.writeByte(VERSION);
@@ -68,7 +68,7 @@ public final class SnapshotFormat {
         target.flush();
     }
 
-    private static void writeHistory(History history, OutputStream target) throws IOException {
+    private static void writeHistory(RevisionHistory history, OutputStream target) throws IOException {
         EntryWriter out = new EntryWriter(target);
         Keyspace base = history.keysAt(history.oldest());
         out.room(Long.BYTES + 1).putLong(history.oldest()).put((byte) (history.compacted() == 0 ? 0 : 1));
@@ -196,7 +196,7 @@ public final class SnapshotFormat {
         return in;
     }
 
-    public static State read(InputStream source) throws IOException {
+    public static StoreState read(InputStream source) throws IOException {
         DataInputStream in = open(source);
         try {
             long clusterId = in.readLong();
@@ -206,7 +206,7 @@ public final class SnapshotFormat {
             for (int i = in.readInt(); i > 0; i--) {
                 leases.add(readLease(in));
             }
-            return State.of(clusterId, readHistory(in), leases, limits, advertisements);
+            return StoreState.of(clusterId, readHistory(in), leases, limits, advertisements);
         } catch (IllegalArgumentException e) {
             throw damaged(e);
         }
@@ -228,7 +228,7 @@ public final class SnapshotFormat {
         return new LeaseState(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readBoolean());
     }
 
-    private static History readHistory(DataInputStream in) throws IOException {
+    private static RevisionHistory readHistory(DataInputStream in) throws IOException {
         long oldest = in.readLong();
         boolean compacted = in.readBoolean();
         if (oldest < 1 || oldest > Long.MAX_VALUE / 2) {
@@ -245,7 +245,7 @@ public final class SnapshotFormat {
             first.add(new Event(
                     entry.version() == 0 ? entry : Objects.requireNonNullElse(keys.get(entry.key()), entry), null));
         }
-        History history = History.of(oldest, compacted, keys, first);
+        RevisionHistory history = RevisionHistory.of(oldest, compacted, keys, first);
         for (int revisions = in.readInt(); revisions > 0; revisions--) {
             List<Event> events = new ArrayList<>();
             for (int i = in.readInt(); i > 0; i--) {

@@ -7,12 +7,12 @@ import dev.coracle.store.Op;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.Validation;
+import dev.coracle.store.internal.model.StoreRequestValidator;
 import org.jspecify.annotations.Nullable;
 
 /** Provides the codecs of the store's requests and replies, and enforces the size limit of requests. */
 public final class Wire {
-    public static final Codec<Request> REQUESTS = new RequestCodec(Levels.schema());
+    public static final Codec<Request> REQUESTS = new RequestCodec(RequestFormatLevels.schema());
     public static final Codec<Reply> REPLIES = new ReplyCodec();
 
     /** The maximum encoded size of a transaction, which is the same as in etcd. */
@@ -32,7 +32,7 @@ public final class Wire {
      * @return the approximate size of the request's keys and values in bytes
      */
     public static int check(Request request) {
-        Validation.check(request);
+        StoreRequestValidator.check(request);
         if (request instanceof Request.Write write) {
             return checkSize(write.txn());
         } else if (request instanceof Request.Read read) {

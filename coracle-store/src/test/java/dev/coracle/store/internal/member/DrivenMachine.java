@@ -18,9 +18,9 @@ abstract class DrivenMachine {
 
     long nanos = Long.MAX_VALUE - 1_000_000;
     final DrivenThreads threads = new DrivenThreads(() -> nanos);
-    final StoreMachine machine = new StoreMachine(threads.clock());
-    final Questions questions =
-            new Questions(machine.waiters(), machine.leases(), machine.feed().queues(), threads, threads.clock());
+    final StoreStateMachine machine = new StoreStateMachine(threads.clock());
+    final StoreQueryHandler questions = new StoreQueryHandler(
+            machine.waiters(), machine.leases(), machine.feed().queues(), threads, threads.clock());
     private long index;
 
     DrivenMachine() {

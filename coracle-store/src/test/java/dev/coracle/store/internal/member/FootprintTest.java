@@ -10,9 +10,9 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Shape;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreLimits;
-import dev.coracle.store.internal.model.History;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.RevisionHistory;
+import dev.coracle.store.internal.model.StoreState;
 import dev.coracle.store.internal.wire.Wire;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -60,7 +60,7 @@ class FootprintTest {
         private static final long STEP_BYTES = 2 << 20;
         private static final Heap HEAP = World.real().threads().heap();
 
-        private StoreMachine machine = new StoreMachine(() -> 0);
+        private StoreStateMachine machine = new StoreStateMachine(() -> 0);
         private long index;
         private long emptyBytes;
 
@@ -111,7 +111,7 @@ class FootprintTest {
         }
 
         private void begin() {
-            machine = new StoreMachine(() -> 0);
+            machine = new StoreStateMachine(() -> 0);
             emptyBytes = usedBytes();
             apply(new Request.SetLimits(new StoreLimits(Long.MAX_VALUE, Long.MAX_VALUE)));
             apply(new Request.Grant(LEASE, 60_000));
@@ -137,13 +137,13 @@ class FootprintTest {
         }
 
         private long estimate() {
-            State state = machine.state();
+            StoreState state = machine.state();
             return state.live().plus(state.history().footprint()).on(HEAP);
         }
 
         private void print(String what) {
             // The history is largest once readers have derived its trees.
-            History history = machine.state().history();
+            RevisionHistory history = machine.state().history();
             for (long revision = history.oldest(); revision <= history.newest(); revision++) {
                 var unused = history.keysAt(revision);
             }

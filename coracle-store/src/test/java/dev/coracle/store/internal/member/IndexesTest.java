@@ -7,8 +7,8 @@ import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.model.Applying;
-import dev.coracle.store.internal.model.History;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.RevisionHistory;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -31,7 +31,7 @@ class IndexesTest {
 
     @Test
     void theTreeFindsExactlyTheSpansThatContainAKey() {
-        SpanTree<Integer> tree = new SpanTree<>();
+        SpanIntervalTree<Integer> tree = new SpanIntervalTree<>();
         Map<Integer, Span> spans = new HashMap<>();
         for (int round = 0; round < 3000; round++) {
             int id = random.nextInt(300);
@@ -60,7 +60,7 @@ class IndexesTest {
 
     @Test
     void aKeyIsComparedWithFewOfTheRangesThatItDoesNotConcern() {
-        SpanTree<Integer> tree = new SpanTree<>();
+        SpanIntervalTree<Integer> tree = new SpanIntervalTree<>();
         ByteString key = Span.of("jobs/17").key();
         for (int i = 0; i < 10_000; i++) {
             tree = tree.plus(new Span(Span.of("log/" + i).key(), Span.all().end()), i, i)
@@ -75,8 +75,8 @@ class IndexesTest {
     @Test
     void queuesAreInOrderAtEveryRevisionThatIsAskedFor() {
         Applying store = new Applying();
-        QueueIndex index = new QueueIndex(() -> store.state.history(), 0);
-        History history = store.state.history();
+        LockQueueIndex index = new LockQueueIndex(() -> store.state.history(), 0);
+        RevisionHistory history = store.state.history();
         for (int round = 0; round < 5000; round++) {
             String key = "l/" + random.nextInt(2) + "/" + random.nextInt(70);
             switch (random.nextInt(5)) {

@@ -7,7 +7,7 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.DrivenThreads;
-import dev.coracle.store.internal.client.PollKind;
+import dev.coracle.store.internal.client.LongPollKind;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
@@ -53,7 +53,7 @@ class NobodyDelaysOthersTest extends DrivenMachine {
         }
 
         assertThat(threads.ran - steps).isEqualTo(200);
-        assertThat(machine.feed().queues().visits() - visits).isEqualTo(waiters > QueueIndex.SHORT_KEYS ? 200 : 0);
+        assertThat(machine.feed().queues().visits() - visits).isEqualTo(waiters > LockQueueIndex.SHORT_KEYS ? 200 : 0);
         assertThat(queue.stream().skip(1)).noneMatch(waiter -> waiter.turn().isDone());
     }
 
@@ -61,7 +61,7 @@ class NobodyDelaysOthersTest extends DrivenMachine {
     void readsAndWatchesThatAreStuckDelayNoHandover() {
         threads.stalled.addAll(List.of("coracle-store-reads", "coracle-store-watches"));
         Waiter holder = enqueue();
-        for (int i = 0; i < Lane.MAX_QUEUED; i++) {
+        for (int i = 0; i < QueryWorker.MAX_QUEUED; i++) {
             assertThat(machine.queryAsync(LONG_READ, TIME_LEFT)).isNotDone();
         }
         assertOverloaded(ask(LONG_READ));
@@ -78,7 +78,7 @@ class NobodyDelaysOthersTest extends DrivenMachine {
     void beyondItsPlacesAWatchIsAnsweredButDoesNotWait() {
         write(Op.put("old", ""));
         List<CompletableFuture<Reply>> waiting = Stream.generate(() -> changes(Span.of("a"), 2))
-                .limit(PollKind.WATCHES.places())
+                .limit(LongPollKind.WATCHES.places())
                 .toList();
         assertThat(waiting).noneMatch(CompletableFuture::isDone);
 
@@ -97,7 +97,7 @@ class NobodyDelaysOthersTest extends DrivenMachine {
     @Test
     void beyondItsPlacesAWaiterIsAnsweredButDoesNotWait() {
         Waiter holder = enqueue();
-        for (int i = 0; i < PollKind.WAITERS.places(); i++) {
+        for (int i = 0; i < LongPollKind.WAITERS.places(); i++) {
             assertThat(enqueue().turn()).isNotDone();
         }
 

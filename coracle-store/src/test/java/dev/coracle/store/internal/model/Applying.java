@@ -13,17 +13,17 @@ import java.util.List;
 
 /** A state to which a test applies one command after the other. */
 public final class Applying {
-    public State state;
+    public StoreState state;
     public long index;
     public Instant time = Instant.EPOCH;
-    public Transition last;
+    public StoreStateTransition last;
 
     public Applying() {
-        this(State.empty(), 0);
+        this(StoreState.empty(), 0);
         apply(new Request.Begin(7));
     }
 
-    public Applying(State state, long index) {
+    public Applying(StoreState state, long index) {
         this.state = state;
         this.index = index;
     }
@@ -33,7 +33,7 @@ public final class Applying {
     }
 
     public Reply apply(Request request) {
-        last = new Transition(state, request, EntryInfo.of(++index, time));
+        last = new StoreStateTransition(state, request, EntryInfo.of(++index, time));
         state = last.state();
         return last.reply();
     }
@@ -47,7 +47,8 @@ public final class Applying {
     }
 
     public Result.Get get(Op.Get get) {
-        return (Result.Get) Reader.bounded().read(state, Op.all(get)).results().get(0);
+        return (Result.Get)
+                ReadEvaluator.bounded().read(state, Op.all(get)).results().get(0);
     }
 
     public List<String> keys(Op.Get get) {
@@ -62,7 +63,7 @@ public final class Applying {
 
     /** The kind of a refusal, which must have changed nothing. */
     public StoreException.Kind refusal(Request request) {
-        State before = state;
+        StoreState before = state;
         Reply reply = apply(request);
         assertThat(reply).isInstanceOf(Reply.Refused.class);
         assertThat(state).isSameAs(before);

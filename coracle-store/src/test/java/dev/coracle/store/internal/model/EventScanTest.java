@@ -20,7 +20,7 @@ class EventScanTest {
         List<Event> events = new ArrayList<>();
         Request.Cursor cursor = new Request.Cursor(0, revision, 0);
         while (cursor.revision() <= store.state.revision()) {
-            Reply.Changes changes = Events.read(store.state, span, cursor, false);
+            Reply.Changes changes = EventPageReader.read(store.state, span, cursor, false);
             events.addAll(changes.events());
             cursor = changes.next();
         }

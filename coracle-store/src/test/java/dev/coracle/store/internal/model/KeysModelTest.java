@@ -157,7 +157,7 @@ class KeysModelTest {
         store.apply(new Request.Compact(3));
 
         assertThat(store.keys(Op.get(Span.all()).atRevision(3))).containsExactly("b");
-        assertThat(Events.read(store.state, Span.all(), new Request.Cursor(0, 3, 0), true)
+        assertThat(EventPageReader.read(store.state, Span.all(), new Request.Cursor(0, 3, 0), true)
                         .events())
                 .map(event -> event.isDeletion() + " " + (event.previous() != null))
                 .containsExactly("true false", "false true");
@@ -182,13 +182,13 @@ class KeysModelTest {
     @Test
     void anOlderStateIsUntouchedByLaterCommands() {
         store.write(Op.put("k", "first"));
-        State old = store.state;
+        StoreState old = store.state;
         for (int i = 0; i < 100; i++) {
             store.apply(new Request.Compact(store.write(Op.put("k", "later")).revision()));
         }
 
         assertThat(old.keys().get(bytes("k")).value()).isEqualTo(bytes("first"));
-        assertThat(Events.read(old, Span.all(), new Request.Cursor(0, 1, 0), false)
+        assertThat(EventPageReader.read(old, Span.all(), new Request.Cursor(0, 1, 0), false)
                         .events())
                 .hasSize(1);
     }
@@ -260,7 +260,7 @@ class KeysModelTest {
         store.time = Instant.EPOCH;
         store.apply(new Request.Begin(9));
         assertThat(store.state.revision()).isEqualTo(5001);
-        assertThatThrownBy(() -> Events.read(store.state, Span.all(), new Request.Cursor(8, 6000, 0), false))
+        assertThatThrownBy(() -> EventPageReader.read(store.state, Span.all(), new Request.Cursor(8, 6000, 0), false))
                 .hasMessageContaining("compacted");
     }
 }

@@ -68,10 +68,10 @@ class LeasesModelTest {
 
     @Test
     void idsAndTimesAreChecked() {
-        store.apply(new Request.Grant(-5, Validation.MAX_TTL_MILLIS));
+        store.apply(new Request.Grant(-5, StoreRequestValidator.MAX_TTL_MILLIS));
 
         assertThat(store.refusal(new Request.Grant(-5, 1))).isEqualTo(Kind.LEASE_EXISTS);
-        assertThat(store.refusal(new Request.Grant(0, Validation.MAX_TTL_MILLIS + 1)))
+        assertThat(store.refusal(new Request.Grant(0, StoreRequestValidator.MAX_TTL_MILLIS + 1)))
                 .isEqualTo(Kind.TTL_TOO_LARGE);
         assertThat(store.refusal(new Request.Grant(0, 0))).isEqualTo(Kind.INVALID);
         assertThat(store.refusal(Op.put("a", "").withLease(-5).withTtl(Duration.ofNanos(1))))

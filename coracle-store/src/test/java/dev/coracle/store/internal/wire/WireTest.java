@@ -14,10 +14,10 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.internal.model.Applying;
-import dev.coracle.store.internal.model.Events;
+import dev.coracle.store.internal.model.EventPageReader;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -75,7 +75,7 @@ class WireTest {
             new Request.AwaitTurn(Span.prefix("l/"), bytes("l/1"), 4),
             new Request.AwaitChanges(Span.of("a"), new Request.Cursor(7, 2, 1)));
 
-    private final Applying store = new Applying(State.empty(), 0);
+    private final Applying store = new Applying(StoreState.empty(), 0);
     private final List<Request> requests =
             Stream.concat(COMMANDS.stream(), QUESTIONS.stream()).toList();
     private final List<Reply> replies = new ArrayList<>();
@@ -84,11 +84,11 @@ class WireTest {
         COMMANDS.forEach(command -> replies.add(store.apply(command)));
         replies.add(new Reply.Status(store.state.status()));
         replies.addAll(List.of(Reply.Turn.values()));
-        replies.add(Events.read(store.state, Span.all(), new Request.Cursor(0, 3, 1), true));
+        replies.add(EventPageReader.read(store.state, Span.all(), new Request.Cursor(0, 3, 1), true));
         replies.add(new Reply.OfLease(7, 4, new Lease(5, Duration.ofSeconds(2), Duration.ZERO, List.of(bytes("a")))));
     }
 
-    private static byte[] snapshot(State state) throws IOException {
+    private static byte[] snapshot(StoreState state) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         SnapshotFormat.write(state, out);
         return out.toByteArray();
@@ -99,7 +99,7 @@ class WireTest {
         return request instanceof Request.Partial partial ? partial.known() : request;
     }
 
-    private static State restore(byte[] snapshot) throws IOException {
+    private static StoreState restore(byte[] snapshot) throws IOException {
         return SnapshotFormat.read(new ByteArrayInputStream(snapshot));
     }
 
@@ -141,8 +141,8 @@ class WireTest {
     void damagedRequestsNeverStopAMemberOrMakeTwoDiffer() throws IOException {
         Mutations mutations = new Mutations("requests of the store", SEED);
         for (int round = 0; round < 300; round++) {
-            Applying original = new Applying(State.empty(), 0);
-            Applying restored = new Applying(State.empty(), 0);
+            Applying original = new Applying(StoreState.empty(), 0);
+            Applying restored = new Applying(StoreState.empty(), 0);
             for (int step = 0; step < 60; step++) {
                 byte[] sound = Wire.REQUESTS.encode(requests.get(step % requests.size()));
                 Request request;

@@ -7,8 +7,8 @@ import dev.coracle.StateMachine;
 import dev.coracle.World;
 import dev.coracle.store.Store;
 import dev.coracle.store.internal.facade.DefaultStore;
-import dev.coracle.store.internal.member.StoreMachine;
 import dev.coracle.store.internal.member.StoreMember;
+import dev.coracle.store.internal.member.StoreStateMachine;
 import dev.coracle.store.internal.model.Reply;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.wire.Wire;
@@ -45,12 +45,12 @@ public final class StoreCluster {
         this.processes = processes;
         this.leaseTtl = leaseTtl;
         stores = Store.builder().leaseTtl(leaseTtl).requestTimeout(Timing.REQUEST_TIMEOUT);
-        cluster =
-                new Cluster<>(processes, Wire.REQUESTS, Wire.REPLIES, host -> new StoreMachine(host.clock()), settings);
+        cluster = new Cluster<>(
+                processes, Wire.REQUESTS, Wire.REPLIES, host -> new StoreStateMachine(host.clock()), settings);
         cluster.setBuilders((host, machine) -> {
             Objects.requireNonNull(host.process()).setHeap(heaps.apply(host));
             var builder = Raft.builder(machine, Wire.REQUESTS, Wire.REPLIES);
-            ((StoreMachine) machine).configure(builder);
+            ((StoreStateMachine) machine).configure(builder);
             return builder;
         });
         cluster.setAfterStart(this::open);
@@ -82,8 +82,8 @@ public final class StoreCluster {
     }
 
     /** Returns the state machine of the member that started most recently on {@code host}. */
-    public StoreMachine machine(int host) {
-        return (StoreMachine) Objects.requireNonNull(cluster.machine(host)).machine();
+    public StoreStateMachine machine(int host) {
+        return (StoreStateMachine) Objects.requireNonNull(cluster.machine(host)).machine();
     }
 
     public Cluster<?, ?> cluster() {

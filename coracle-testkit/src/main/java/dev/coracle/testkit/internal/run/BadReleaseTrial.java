@@ -43,10 +43,12 @@ final class BadReleaseTrial {
         if (voters.size() < 3 || !steps.operator().hasIntactDisk(host)) {
             return;
         }
-        List<String> groups = cluster.hostedGroups().stream().map(HostedGroup::name).toList();
+        List<String> groups =
+                cluster.hostedGroups().stream().map(HostedGroup::name).toList();
         // Prefer a shard other than the first. A host creates the first state machine of each declaration during
         // startup, and would not start at all if that failed.
-        List<String> laterShards = groups.stream().filter(name -> name.matches(".*/[1-9].*")).toList();
+        List<String> laterShards =
+                groups.stream().filter(name -> name.matches(".*/[1-9].*")).toList();
         boolean fails = !laterShards.isEmpty() && random.nextInt(3) > 0;
         List<String> candidates = fails ? laterShards : groups;
         brokenGroup = candidates.get(random.nextInt(candidates.size()));

@@ -7,9 +7,9 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreLimits;
-import dev.coracle.store.internal.model.Footprint;
+import dev.coracle.store.internal.model.HeapFootprint;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.cluster.Cluster;
@@ -54,7 +54,7 @@ final class SmallHeaps {
 
     /** The most bytes that one command can add to the data in the store. */
     private static final long LARGEST_WRITE_BYTES =
-            Footprint.ofEntry(16, FillOperations.MAX_VALUE_BYTES, false).on(heapOf(MIN_HEAP_BYTES));
+            HeapFootprint.ofEntry(16, FillOperations.MAX_VALUE_BYTES, false).on(heapOf(MIN_HEAP_BYTES));
 
     private final StoreCluster stores;
     private final Cluster<?, ?> cluster;
@@ -192,7 +192,7 @@ final class SmallHeaps {
      * Checks that {@code command} has not made the stored data grow too far beyond its size limit. Called once per
      * command, by whichever member applies the command first.
      */
-    void onApplied(Request command, State state) {
+    void onApplied(Request command, StoreState state) {
         long before = usedBytes;
         usedBytes = state.live().on(heapOf(MIN_HEAP_BYTES));
         noteLimits();

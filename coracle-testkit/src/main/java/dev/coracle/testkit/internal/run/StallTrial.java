@@ -7,7 +7,7 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.Watch;
-import dev.coracle.store.internal.client.Failures;
+import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.Timing;
@@ -107,7 +107,7 @@ final class StallTrial {
             // With small heaps, the leader may drop the history that the member has missed. The watch must then be told
             // so.
             var unused = watch.ended().whenComplete((ended, failure) -> {
-                if (hasSmallHeaps && failure != null && Failures.is(StoreException.Kind.COMPACTED, failure)) {
+                if (hasSmallHeaps && failure != null && StoreFailures.is(StoreException.Kind.COMPACTED, failure)) {
                     heard.complete(true);
                 }
             });

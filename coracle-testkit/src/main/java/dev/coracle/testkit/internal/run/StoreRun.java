@@ -4,9 +4,9 @@ import dev.coracle.ClusterClient;
 import dev.coracle.ClusterKind;
 import dev.coracle.StoreRevisions;
 import dev.coracle.node.NodeView;
-import dev.coracle.store.internal.member.StoreMachine;
+import dev.coracle.store.internal.member.StoreStateMachine;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.SeedReport;
@@ -143,7 +143,8 @@ public final class StoreRun implements SeedRun {
                 random.split(),
                 new Users.Rules(ttl, Timing.REQUEST_TIMEOUT, breaksLeases, statesHeaps));
         cluster.machineChecker()
-                .setAfterApply((command, machine) -> onApplied((Request) command, ((StoreMachine) machine).state()));
+                .setAfterApply(
+                        (command, machine) -> onApplied((Request) command, ((StoreStateMachine) machine).state()));
         storeProcesses = new StoreProcesses(stores, 2 + random.nextInt(2), users::add);
         smallHeaps = statesHeaps
                 ? new SmallHeaps(stores, random.split(), (host, done) -> write(host, index -> done.run()))
@@ -173,7 +174,7 @@ public final class StoreRun implements SeedRun {
         holderFaults = new HolderFaults(cluster, storeProcesses, faults, ttl, breaksLeases);
     }
 
-    private void onApplied(Request command, State state) {
+    private void onApplied(Request command, StoreState state) {
         users.onApplied(command, state);
         if (smallHeaps != null) {
             smallHeaps.onApplied(command, state);

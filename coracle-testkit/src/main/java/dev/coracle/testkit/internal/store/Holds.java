@@ -6,7 +6,7 @@ import dev.coracle.store.KeyValue;
 import dev.coracle.store.internal.model.Keyspace;
 import dev.coracle.store.internal.model.LeaseState;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 import dev.coracle.testkit.Invariant;
 import java.time.Duration;
 import java.util.HashMap;
@@ -177,7 +177,7 @@ final class Holds {
      * Checks that each lock holder considers its lock lost as soon as the lock's lease could have expired. This is
      * required even if the cluster has not revoked the lease yet.
      */
-    void checkLeases(State state, Duration ttl) {
+    void checkLeases(StoreState state, Duration ttl) {
         for (AcquiredHold held : byKey.values()) {
             KeyValue entry = isExclusive(held) ? state.keys().get(held.key()) : null;
             if (entry == null) {
@@ -195,7 +195,7 @@ final class Holds {
      * Checks that the cluster never expires a lease early: a full TTL must have passed since the lease was last
      * renewed. The check covers all renewed leases, including those that no lock uses.
      */
-    void checkExpiry(Request command, State state) {
+    void checkExpiry(Request command, StoreState state) {
         Map<Long, LeaseState> leases = state.leases();
         if (command instanceof Request.Renew renew && leases.containsKey(renew.id())) {
             LeaseState lease = state.lease(renew.id());

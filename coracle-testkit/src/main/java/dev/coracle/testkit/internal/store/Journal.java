@@ -4,7 +4,7 @@ import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.model.Keyspace;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -46,7 +46,7 @@ final class Journal {
      * Appends the revisions that a member has applied and that this journal still lacks. {@code state} is that member's
      * copy of the store. Calls {@code onEvent} for each key change in the appended revisions.
      */
-    void extend(State state, Consumer<Event> onEvent) {
+    void extend(StoreState state, Consumer<Event> onEvent) {
         if (clusters.add(state.clusterId())) {
             clusterId = state.clusterId();
             clusterStart = entries.size();

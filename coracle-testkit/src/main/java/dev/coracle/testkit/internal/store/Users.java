@@ -7,7 +7,7 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.store.internal.model.State;
+import dev.coracle.store.internal.model.StoreState;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.history.Counter;
 import dev.coracle.testkit.history.History;
@@ -203,7 +203,7 @@ public final class Users {
      * Records the store's new revisions, and checks that locks and leases have not ended too early or too late. Called
      * once for each command, when the first member has applied it.
      */
-    public void onApplied(Request command, State state) {
+    public void onApplied(Request command, StoreState state) {
         journal.extend(state, event -> {
             if (event.isDeletion()) {
                 holds.onDeleted(event.entry().key());

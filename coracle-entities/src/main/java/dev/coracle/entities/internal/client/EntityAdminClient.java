@@ -1,0 +1,90 @@
+package dev.coracle.entities.internal.client;
+
+import dev.coracle.effects.DecidingStateMachine.Mode;
+import dev.coracle.entities.EntityAdmin;
+import dev.coracle.entities.EntityReport;
+import dev.coracle.entities.Page;
+import dev.coracle.entities.ParkedWork;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.schema.EntityValueCodec;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Implements {@link EntityAdmin} by sending requests to the shards' leaders. */
+public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin {
+    @Override
+    public CompletableFuture<EntityReport> inspect(String key) {
+        return send(
+                key,
+                new Input.Inspect(key, EntityValueCodec.REPORTS.checksum()),
+                answer -> EntityValueCodec.REPORTS.read(answer.orThrow(), answer));
+    }
+
+    @Override
+    public CompletableFuture<Page<String, ParkedWork>> parked(String after, int limit) {
+        Input request = new Input.ListParked(
+                after.isEmpty() ? null : WorkId.parse(after), limit, EntityValueCodec.PARKED.checksum());
+        return MergedPage.of(router, request, Mode.ADMINISTRATION, null, EntityValueCodec.PARKED, limit)
+                .thenApply(merged -> merged.toPage(row -> RowKeys.workIdOf(row).toString()));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> repeat(String id) {
+        return unpark(WorkId.parse(id), false);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> discard(String id) {
+        return unpark(WorkId.parse(id), true);
+    }
+
+    @Override
+    public CompletableFuture<Void> pause(String commandClass) {
+        return sendToAll(new Input.Pause(commandClass)).thenAccept(none -> {});
+    }
+
+    @Override
+    public CompletableFuture<Boolean> resume(String commandClass) {
+        return sendToAll(new Input.Resume(commandClass))
+                .thenApply(
+                        before -> commandClass.equals(ALL_CLASSES) ? !before.isEmpty() : before.contains(commandClass));
+    }
+
+    @Override
+    public CompletableFuture<List<String>> paused() {
+        return sendToAll(new Input.ListPaused());
+    }
+
+    /** Sends a request to all shards, and returns the sorted union of the command classes in their responses. */
+    private CompletableFuture<List<String>> sendToAll(Input request) {
+        return IntStream.range(0, router.shards())
+                .mapToObj(shard -> router.<List<String>>request(
+                        shard,
+                        request,
+                        Mode.ADMINISTRATION,
+                        null,
+                        answer -> Input.ListPaused.CLASSES.decode(answer.orThrow())))
+                .reduce(
+                        CompletableFuture.completedFuture(List.of()),
+                        (some, others) -> some.thenCombine(
+                                others,
+                                (one, other) -> Stream.concat(one.stream(), other.stream())
+                                        .distinct()
+                                        .sorted()
+                                        .toList()));
+    }
+
+    private CompletableFuture<Boolean> unpark(WorkId id, boolean discards) {
+        return send(id.key(), new Input.Unpark(id, discards), answer -> answer.orThrow().length > 0);
+    }
+
+    private <T> CompletableFuture<T> send(String key, Input request, Function<Answer, T> reader) {
+        return router.request(router.shardOf(key), request, Mode.ADMINISTRATION, null, reader);
+    }
+}

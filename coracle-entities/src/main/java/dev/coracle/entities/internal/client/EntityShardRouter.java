@@ -1,0 +1,84 @@
+package dev.coracle.entities.internal.client;
+
+import dev.coracle.RaftException;
+import dev.coracle.Shards;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.rule.HandlerExecutionScope;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Routes requests to the shards of one entity type. */
+public final class EntityShardRouter {
+    /** A connection to one shard. */
+    public interface Shard {
+        /**
+         * Sends a request to the shard's leader, and converts the response with {@code reader}, as
+         * {@code RaftClient.call} does.
+         */
+        <T extends @Nullable Object> CompletableFuture<T> call(
+                Input request, DecidingStateMachine.Mode mode, @Nullable Duration timeout, Function<Answer, T> reader);
+    }
+
+    private final List<Shard> shards;
+    private final ToIntFunction<String> shardOfKey;
+
+    private EntityShardRouter(List<Shard> shards, ToIntFunction<String> shardOfKey) {
+        this.shards = shards;
+        this.shardOfKey = shardOfKey;
+    }
+
+    public static EntityShardRouter to(Shards<Input, Answer> set) {
+        return new EntityShardRouter(
+                set.all().stream().<Shard>map(client -> client::call).toList(), set::indexOf);
+    }
+
+    public static EntityShardRouter toOne(Shard shard) {
+        return new EntityShardRouter(List.of(shard), key -> 0);
+    }
+
+    int shards() {
+        return shards.size();
+    }
+
+    int shardOf(String key) {
+        return shardOfKey.applyAsInt(key);
+    }
+
+    /**
+     * Sends a request to a shard. Throws if called inside a command or query, and reports an undecodable response as a
+     * {@code RaftException}.
+     */
+    <T extends @Nullable Object> CompletableFuture<T> request(
+            int shard,
+            Input request,
+            DecidingStateMachine.Mode mode,
+            @Nullable Duration timeout,
+            Function<Answer, T> reader) {
+        HandlerExecutionScope.refuseRequestInside();
+        return shards.get(shard).<T>call(request, mode, timeout, answer -> {
+            try {
+                return reader.apply(answer);
+            } catch (IllegalArgumentException e) {
+                throw mode == DecidingStateMachine.Mode.QUERY
+                        ? Problem.of(
+                                        Problem.Kind.UNDECODABLE,
+                                        "this process cannot decode the answer; try again with a version that can: "
+                                                + e.getMessage())
+                                .exception()
+                        : new RaftException(
+                                RaftException.Kind.RESULT_GONE,
+                                RaftException.Certainty.UNKNOWN,
+                                null,
+                                "the request succeeded, but this process cannot decode its result: " + e.getMessage(),
+                                e);
+            }
+        });
+    }
+}

@@ -1,0 +1,41 @@
+package dev.coracle.entities.internal.format;
+
+import dev.coracle.Codec;
+import dev.coracle.effects.DecidingStateMachine.StoredWork;
+
+/**
+ * A shard's metadata row, which every log entry updates.
+ *
+ * @param basis the log index of the last accepted batch
+ * @param receivedIndex the log index of the last received message
+ * @param receivedBytes the total size of all messages ever received
+ * @param received the number of messages ever received
+ */
+public record ShardMetadata(long basis, long receivedIndex, long receivedBytes, Progress progress, long received) {
+    public static final Codec<ShardMetadata> CODEC = Codec.records(ShardMetadata.class);
+    public static final ShardMetadata NONE = new ShardMetadata(0, 0, 0, Progress.NONE, 0);
+
+    /**
+     * Returns the size of the inbox, which determines the backpressure on senders. If many messages are blocked behind
+     * parked ones, {@code takenBytes} may omit some, so the size is then estimated from the average message. Blocked
+     * messages thus never cause backpressure.
+     */
+    public long inboxBytes() {
+        long bytes = receivedBytes - progress.takenBytes();
+        return progress.counts().inLines() <= Progress.LINE_PREFIX
+                ? bytes
+                : Math.min(bytes, (received - progress.counts().taken()) * (receivedBytes / received));
+    }
+
+    public StoredWork storedWork() {
+        Progress.Counts counts = progress.counts();
+        return new StoredWork(
+                counts.timers(),
+                counts.timers() == 0
+                        ? Long.MAX_VALUE
+                        : Math.max(0, progress.timers().timeMillis()),
+                counts.keys(),
+                progress.parked(),
+                received - counts.taken() + counts.inLines());
+    }
+}

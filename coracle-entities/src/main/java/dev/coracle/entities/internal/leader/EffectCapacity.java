@@ -1,0 +1,18 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.entities.internal.work.OutgoingEffects;
+
+/** Checks whether a shard has capacity for a command's events and messages. A command without effects always fits. */
+final class EffectCapacity {
+    private EffectCapacity() {}
+
+    /**
+     * Returns whether the effects fit. A full inbox does not block the handling of a message, since only that shrinks
+     * the inbox.
+     */
+    static boolean exists(OutgoingEffects effects, boolean isMessage, DecidingStateMachine.Turn<?, ?> turn) {
+        return effects.bytes() == 0
+                || (turn.roomBytes() > 0 && (isMessage || effects.messageCount() == 0 || !turn.hasReceivedTooMuch()));
+    }
+}

@@ -1,0 +1,181 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.entities.EntityAdmin;
+import dev.coracle.entities.EntityReport;
+import dev.coracle.entities.Page;
+import dev.coracle.entities.ParkedWork;
+import dev.coracle.entities.Refusal;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.Progress;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.rule.EntityHandlerRunner;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.EntityValueCodec;
+import dev.coracle.entities.internal.work.PendingBatch;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiFunction;
+
+/** Handles the requests of {@link EntityAdmin} within a batch. */
+record EntityAdminHandler(
+        EntitySchema<?> schema,
+        String group,
+        PendingBatch batch,
+        JobQueue jobs,
+        EntityHandlerRunner<?> rules,
+        PausedCommandClasses paused) {
+    private static final int MAX_LISTED = 100;
+    private static final int MAX_STATE_CHARS = 16_000;
+    private static final int MAX_COMMAND_CHARS = 1_000;
+
+    Answer answer(Input request, int level) {
+        if (request instanceof Input.Inspect inspect) {
+            return EntityValueCodec.REPORTS.answer(
+                    EntityValueCodec.REPORTS.encode(report(inspect.key())), inspect.shape());
+        }
+        if (request instanceof Input.ListParked list) {
+            byte[] all = RowKeys.all(RowKeys.PARKED);
+            WorkId after = list.after();
+            Listing found = batch.rows.list(
+                    after == null ? all : RowKeys.after(RowKeys.parked(after)),
+                    RowKeys.end(all),
+                    false,
+                    list.limit(),
+                    Listing.FULL_BYTES,
+                    (row, value) -> EntityValueCodec.PARKED.encode(describe(row, value)));
+            return EntityValueCodec.PARKED.answer(Listing.CODEC.encode(found), list.shape());
+        }
+        if (request instanceof Input.Pause pause) {
+            return pause(pause.commandClass(), level);
+        }
+        if (request instanceof Input.Resume resume) {
+            Answer before = listPaused();
+            paused.resume(resume.commandClass());
+            return before;
+        }
+        if (request instanceof Input.ListPaused) {
+            return listPaused();
+        }
+        return request instanceof Input.Unpark unpark ? unpark(unpark) : EntityQueryHandler.misdirected(request);
+    }
+
+    private Answer pause(String commandClass, int level) {
+        if (level < RowValues.Parked.PAUSE_LEVEL) {
+            return Answer.of(Problem.refused(
+                    "level-too-low",
+                    "pausing needs level 9, because a leader of an earlier release would ignore the pause. Upgrade"
+                            + " all hosts, and run `coracle cluster require --level 9`"));
+        }
+        List<String> known = schema.requests().commandClasses();
+        if (!commandClass.equals(EntityAdmin.ALL_CLASSES) && !known.contains(commandClass)) {
+            return Answer.of(Problem.refused(
+                    "unknown-class",
+                    "commandClass: " + EntityStrings.quoted(commandClass) + " is not a command of " + schema.name()
+                            + "; use one of " + known));
+        }
+        paused.pause(commandClass, Progress.Suspicion.PAUSED_BY_OPERATOR);
+        return listPaused();
+    }
+
+    private Answer listPaused() {
+        return new Answer(Input.ListPaused.CLASSES.encode(paused.inThisShard()), null, null);
+    }
+
+    private Answer unpark(Input.Unpark request) {
+        TimerOrMessageJob job = jobs.at(RowKeys.parked(request.id()));
+        if (job == null) {
+            return Answer.EMPTY;
+        }
+        if (request.discards()) {
+            jobs.remove(job);
+            Optional.ofNullable(job.letter())
+                    .flatMap(letter -> rules.refundOf(
+                            letter, Problem.refused(Refusal.UNDELIVERED, "an operator has discarded the message")))
+                    .ifPresent(batch.outgoing::add);
+        } else {
+            batch.parking.force(request.id(), Objects.requireNonNull(job.parked()), batch.nowMillis);
+        }
+        return new Answer(new byte[] {1}, null, null);
+    }
+
+    private EntityReport report(String key) {
+        Optional<RowValues.State> state = Optional.ofNullable(batch.rows.get(RowKeys.state(key), RowValues.STATE));
+        return new EntityReport(
+                key,
+                group,
+                state.map(stored -> print(schema.states(), stored.value(), MAX_STATE_CHARS)),
+                firstOf(
+                        RowKeys.timers(
+                                key, state.map(RowValues.State::incarnation).orElse(0L)),
+                        (row, value) -> {
+                            RowValues.Timer timer = RowValues.TIMER.decode(value);
+                            return new Page.Entry<>(
+                                    RowKeys.nameOfTimer(row),
+                                    new EntityReport.Timer(
+                                            Instant.ofEpochMilli(timer.timeMillis()), print(timer.command())));
+                        }),
+                firstOf(
+                        RowKeys.of(RowKeys.PARKED, key),
+                        (row, value) -> new Page.Entry<>(RowKeys.workIdOf(row).toString(), describe(row, value))));
+    }
+
+    private <V> Page<String, V> firstOf(byte[] prefix, BiFunction<byte[], byte[], Page.Entry<String, V>> mapper) {
+        List<Page.Entry<String, V>> found = new ArrayList<>();
+        batch.rows.scan(
+                prefix,
+                RowKeys.end(prefix),
+                false,
+                (row, value) -> found.add(mapper.apply(row, value)) && found.size() <= MAX_LISTED);
+        return new Page<>(found.subList(0, Math.min(found.size(), MAX_LISTED)), found.size() > MAX_LISTED);
+    }
+
+    private ParkedWork describe(byte[] row, byte[] value) {
+        TimerOrMessageJob job = jobs.parked(row, value);
+        RowValues.Parked work = Objects.requireNonNull(job.parked());
+        RowValues.Failures failures = work.failures();
+        Letter letter = job.letter();
+        return new ParkedWork(
+                job.workId().toString(),
+                job.key(),
+                letter == null
+                        ? ParkedWork.Kind.TIMER
+                        : work.blocksLine() ? ParkedWork.Kind.MESSAGE : ParkedWork.Kind.REFUND,
+                letter == null
+                        ? RowKeys.nameOfTimer(Objects.requireNonNull(job.timerRow()))
+                        : letter.fromType() + "/" + letter.from(),
+                print(job.command()),
+                failures.reason(),
+                failures.attempts(),
+                failures.endedLeaders(),
+                Instant.ofEpochMilli(failures.sinceMillis()),
+                paused.includes(job)
+                        ? ParkedWork.WHEN_RESUMED
+                        : Instant.ofEpochMilli(Math.max(job.dueMillis(), batch.nowMillis)),
+                work.blocksLine() ? batch.lines.length(job.key()) : 0);
+    }
+
+    private String print(byte[] command) {
+        return print(schema.requests().values(), command, MAX_COMMAND_CHARS);
+    }
+
+    private static String print(EntityValueCodec<?> values, byte[] bytes, int maxChars) {
+        try {
+            return EntityStrings.shortened(String.valueOf(values.decode(bytes)), maxChars);
+        } catch (Throwable e) {
+            return EntityStrings.shortened(
+                            "0x" + HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, maxChars)), maxChars)
+                    + " (" + EntityStrings.describe(e) + ")";
+        }
+    }
+}

@@ -1,0 +1,123 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.entities.Refusal;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.rule.CommandChangeBuffer;
+import dev.coracle.entities.internal.rule.EntityHandlerRunner;
+import dev.coracle.entities.internal.work.PendingBatch;
+import java.time.Duration;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the clients' calls for one batch. A command with an idempotency key runs at most once. */
+final class EntityCallRunner {
+    private final DecidingStateMachine.Turn<Input, Answer> turn;
+    private final PendingBatch batch;
+    private final EntityHandlerRunner<?> rules;
+    private final EntityAdminHandler admin;
+    private final Duration keyTime;
+
+    /**
+     * Whether any call has a response. Even a refusal needs a batch, since only its acceptance proves that the rows
+     * were current.
+     */
+    boolean hasAnswered;
+
+    long answerBytes;
+
+    EntityCallRunner(
+            DecidingStateMachine.Turn<Input, Answer> turn,
+            PendingBatch batch,
+            EntityHandlerRunner<?> rules,
+            EntityAdminHandler admin,
+            Duration keyTime) {
+        this.turn = turn;
+        this.batch = batch;
+        this.rules = rules;
+        this.admin = admin;
+        this.keyTime = keyTime;
+    }
+
+    /** Handles the next call, and returns whether there was one. */
+    boolean step() {
+        DecidingStateMachine.Call<Input, Answer> call = turn.nextCall().orElse(null);
+        if (call == null) {
+            return false;
+        }
+        Answer answer = call.request() instanceof Input.Call command
+                ? answer(command)
+                : call.isAdministration()
+                        ? admin.answer(call.request(), turn.requiredLevel())
+                        : EntityQueryHandler.misdirected(call.request());
+        if (answer == null) {
+            call.refuseAsFull();
+        } else {
+            call.answer(answer);
+            hasAnswered = true;
+            answerBytes += answer.bytes();
+        }
+        return true;
+    }
+
+    /**
+     * Runs a command, or returns the stored outcome for its idempotency key. Returns null if the shard has no capacity
+     * for the command's effects.
+     */
+    private @Nullable Answer answer(Input.Call call) {
+        String requestKey = call.requestKey();
+        if (requestKey == null) {
+            return run(call);
+        }
+        byte[] row = RowKeys.with(RowKeys.of(RowKeys.KEPT, call.key()), requestKey);
+        long fingerprint = fingerprint(call.command());
+        RowValues.Kept kept = batch.rows.get(row, RowValues.KEPT);
+        if (kept != null) {
+            Problem refusal = kept.fingerprint() == fingerprint
+                    ? kept.refusal()
+                    : Problem.refused(
+                            Refusal.KEY_REUSED,
+                            "request key: " + EntityStrings.quoted(requestKey)
+                                    + " was already used by another command; give each command a key of its own");
+            return refusal == null ? rules.repeat(call, kept.result()) : Answer.of(refusal);
+        }
+        Answer answer = run(call);
+        if (answer != null && (answer.problem() == null || answer.problem().isRefusal())) {
+            batch.rows.put(
+                    row, RowValues.KEPT.encode(new RowValues.Kept(fingerprint, answer.value(), answer.problem())));
+            batch.chores.expireAfter(keyTime, row);
+        }
+        return answer;
+    }
+
+    private @Nullable Answer run(Input.Call call) {
+        CommandChangeBuffer draft = new CommandChangeBuffer(batch);
+        Answer answer = rules.run(
+                new EntityHandlerRunner.Order(
+                        call.key(),
+                        call.command(),
+                        call.shape(),
+                        call.requestKey() != null,
+                        null,
+                        turn::requiredApplicationVersion),
+                draft);
+        if (answer.problem() == null) {
+            if (!EffectCapacity.exists(draft.outgoing(), false, turn)) {
+                return null;
+            }
+            draft.commit();
+        }
+        return answer;
+    }
+
+    private static long fingerprint(byte[] command) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(command);
+        return checksum.getValue() << Integer.SIZE | command.length;
+    }
+}

@@ -1,0 +1,54 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.entities.EntityAdmin;
+import dev.coracle.entities.internal.format.Progress.Suspicion;
+import dev.coracle.entities.internal.work.PendingBatch;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The command classes whose timers and messages are paused during one batch. A pause or a resume takes effect in the
+ * next batch.
+ */
+final class PausedCommandClasses {
+    /** The classes that are paused in this shard, or automatically in another shard on this host. */
+    final Set<String> names;
+
+    private final PendingBatch batch;
+
+    PausedCommandClasses(PendingBatch batch, Set<String> pausedElsewhere) {
+        this.batch = batch;
+        batch.suspicions.removeIf(suspicion -> !suspicion.isPause());
+        names = new TreeSet<>(pausedElsewhere);
+        names.addAll(inThisShard());
+    }
+
+    List<String> inThisShard() {
+        return batch.suspicions.stream().map(Suspicion::commandClass).toList();
+    }
+
+    /** Returns true if the job must not run. An operator's retry overrides a pause. */
+    boolean includes(TimerOrMessageJob job) {
+        return !names.isEmpty()
+                && !job.isForced()
+                && (names.contains(EntityAdmin.ALL_CLASSES) || names.contains(job.commandClass()));
+    }
+
+    void pause(String commandClass, int cause) {
+        if (cause == Suspicion.PAUSED_BY_OPERATOR || !inThisShard().contains(commandClass)) {
+            batch.suspicions.removeIf(pause -> pause.commandClass().equals(commandClass));
+            batch.suspicions.add(new Suspicion(commandClass, cause, batch.nowMillis));
+        }
+    }
+
+    void resume(String commandClass) {
+        batch.suspicions.removeIf(pause -> commandClass.equals(EntityAdmin.ALL_CLASSES)
+                || pause.commandClass().equals(commandClass));
+    }
+
+    void endAutomaticPause(String commandClass) {
+        batch.suspicions.removeIf(
+                pause -> pause.isAutomaticPause() && pause.commandClass().equals(commandClass));
+    }
+}

@@ -1,0 +1,150 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.ShardMetadata;
+import dev.coracle.entities.internal.rows.RowSource;
+import dev.coracle.entities.internal.rule.EntityHandlerRunner;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.work.PendingBatch;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the batches of one shard on its leader. It alternates between calls, cleanup work and each queue of jobs
+ * (timers and messages), one step at a time. Used only on the applier thread.
+ */
+public final class ShardBatchBuilder {
+    /** The maximum number of steps of each kind in a batch. */
+    static final int MAX_ROUNDS = 512;
+
+    /** The interval at which a leader that is holding back all jobs checks whether they may run. */
+    private static final long HOLD_MILLIS = 50;
+
+    /** How often a leader checks whether a pause has ended, since a resume in another shard does not wake it. */
+    private static final long PAUSE_MILLIS = 1000;
+
+    private final EntitySchema<?> schema;
+    private final String group;
+    private final EntityHandlerRunner<?> rules;
+    private final RowSource applied;
+    private final PoisonJobCoordinator neighbours;
+    private @Nullable CrashSuspectTracker suspects;
+    private SkippedJobPositions positions = new SkippedJobPositions();
+
+    /** A counter that rotates which kind of work goes first, so that one kind cannot fill every batch. */
+    private int turns;
+
+    public ShardBatchBuilder(
+            EntitySchema<?> schema,
+            String group,
+            EntityHandlerRunner<?> rules,
+            RowSource applied,
+            PoisonJobCoordinator neighbours) {
+        this.schema = schema;
+        this.group = group;
+        this.rules = rules;
+        this.applied = applied;
+        this.neighbours = neighbours;
+    }
+
+    /** Returns the next batch, or an empty optional if there is nothing to do. */
+    public Optional<Input> next(ShardMetadata head, DecidingStateMachine.Turn<Input, Answer> turn) {
+        PendingBatch batch = new PendingBatch(applied, head, turn.now().toEpochMilli());
+        JobQueue queue = new JobQueue(batch);
+        PausedCommandClasses paused = new PausedCommandClasses(batch, neighbours.pausedInSetOf(group));
+        EntityCallRunner calls = new EntityCallRunner(
+                turn,
+                batch,
+                rules,
+                new EntityAdminHandler(schema, group, batch, queue, rules, paused),
+                schema.keyTime());
+        List<BooleanSupplier> sources = new ArrayList<>(List.of(calls::step, batch.chores::step));
+        long wakeMillis = paused.names.isEmpty() ? Long.MAX_VALUE : batch.nowMillis + PAUSE_MILLIS;
+        if (!turn.isHeld()) {
+            if (suspects == null || suspects.term != turn.term()) {
+                suspects = new CrashSuspectTracker(turn.term(), head, batch.nowMillis);
+                positions = new SkippedJobPositions();
+            }
+            positions.restore(queue, head.basis(), paused.names, turn);
+            JobRunner jobs = new JobRunner(turn, batch, queue, rules, suspects, paused, positions.isOutage);
+            if (jobs.resolveMark()) {
+                sources.clear();
+            } else if (!addJobs(jobs, sources)) {
+                wakeMillis = batch.nowMillis + HOLD_MILLIS;
+            }
+        } else {
+            positions = new SkippedJobPositions();
+            // Withdraw this leader's crash marker, or the next leader would blame a harmless job.
+            batch.mark = batch.mark != null && batch.mark.term() == turn.term() ? null : batch.mark;
+        }
+        Collections.rotate(sources, turns++);
+        fill(
+                sources,
+                turn,
+                () -> batch.bytes() + calls.answerBytes >= Batch.FULL_BYTES
+                        || batch.outgoing.bytes() >= Math.max(1, turn.roomBytes()));
+        positions.save(queue);
+        // Propose even an empty batch after skipping jobs. That starts another turn, which continues behind the skipped
+        // jobs.
+        if (calls.hasAnswered || queue.hasSkipped || batch.hasChanges()) {
+            positions.proposedBasis = head.basis();
+            return Optional.of(batch.toBatch());
+        }
+        wakeMillis = Math.min(wakeMillis, batch.nextDueMillis());
+        if (wakeMillis < RowValues.Parked.PAUSED_MILLIS) {
+            turn.wakeAt(Instant.ofEpochMilli(wakeMillis));
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Adds the job queues to a batch's sources of work, or sets the crash marker for a suspected job instead. Returns
+     * false if all jobs must wait.
+     */
+    private boolean addJobs(JobRunner jobs, List<BooleanSupplier> sources) {
+        CrashSuspectTracker term = jobs.suspects();
+        long nowMillis = jobs.batch().nowMillis;
+        if (term.holdsAllJobs(jobs.turn())) {
+            return false;
+        }
+        TimerOrMessageJob suspect = jobs.firstSuspect();
+        if (suspect != null && jobs.turn().respondingPart() > 0.5 && term.tryBeginRetry(neighbours, group, nowMillis)) {
+            jobs.mark(suspect);
+        }
+        if (suspect != null || term.yieldsTo(neighbours, nowMillis)) {
+            return false;
+        }
+        for (TimerOrMessageJob.Lane lane : TimerOrMessageJob.Lane.values()) {
+            sources.add(() -> jobs.step(lane));
+        }
+        return true;
+    }
+
+    /**
+     * Takes steps from the sources in rotation until the batch is full or the time is up. The first round ignores the
+     * time limit, so that an empty batch means that no source has work.
+     */
+    private static void fill(
+            List<BooleanSupplier> sources, DecidingStateMachine.Turn<?, ?> turn, BooleanSupplier isFull) {
+        for (int round = 0; round < MAX_ROUNDS && !sources.isEmpty(); round++) {
+            for (Iterator<BooleanSupplier> open = sources.iterator(); open.hasNext(); ) {
+                if (isFull.getAsBoolean() || (round > 0 && turn.isOver())) {
+                    return;
+                }
+                if (!open.next().getAsBoolean()) {
+                    open.remove();
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.schema.RequestTypes;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A pending timer or message, which the leader runs as a command.
+ *
+ * @param row the key of the job's row: a timer, a message in the inbox or in an entity's queue of blocked messages, or
+ *     parked work
+ * @param id distinguishes the job from an earlier or later job in the same row
+ * @param timerRow the key of the timer's row, or null for a message
+ */
+record TimerOrMessageJob(
+        byte[] row,
+        long id,
+        long dueMillis,
+        String key,
+        byte[] command,
+        @Nullable Letter letter,
+        byte @Nullable [] timerRow,
+        RowValues.@Nullable Parked parked) {
+    /** The queues of jobs, which take turns in a batch. */
+    enum Lane {
+        LINES,
+        INBOX,
+        TIMERS,
+        RETRIES,
+        PAUSED
+    }
+
+    static TimerOrMessageJob of(byte[] row, long id, Letter letter) {
+        return new TimerOrMessageJob(row, id, Long.MIN_VALUE, letter.to(), letter.command(), letter, null, null);
+    }
+
+    Lane lane() {
+        if (parked != null) {
+            return parked.retryMillis() >= RowValues.Parked.PAUSED_MILLIS ? Lane.PAUSED : Lane.RETRIES;
+        }
+        return letter == null ? Lane.TIMERS : row[0] == RowKeys.INBOX ? Lane.INBOX : Lane.LINES;
+    }
+
+    WorkId workId() {
+        return new WorkId(key, id);
+    }
+
+    @Nullable
+    Problem refundReason() {
+        return letter == null ? null : letter.reason();
+    }
+
+    String commandClass() {
+        return RequestTypes.classOf(command);
+    }
+
+    /** Returns true if an operator has requested this attempt. */
+    boolean isForced() {
+        return parked != null && parked.forced();
+    }
+
+    int endedLeaders() {
+        return parked == null ? 0 : parked.failures().endedLeaders();
+    }
+
+    /** Returns true if a leader crashed, hung or was replaced during the job's last attempt. */
+    boolean isSuspect() {
+        return endedLeaders() > 0;
+    }
+
+    boolean isSameAttempt(@Nullable TimerOrMessageJob other) {
+        return other != null && id == other.id && dueMillis == other.dueMillis && Arrays.equals(row, other.row);
+    }
+}

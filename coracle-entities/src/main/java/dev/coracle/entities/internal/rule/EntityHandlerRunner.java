@@ -1,0 +1,161 @@
+package dev.coracle.entities.internal.rule;
+
+import dev.coracle.entities.Command;
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.Query;
+import dev.coracle.entities.Refusal;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.rows.RowSource;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.EntityValueCodec;
+import java.util.Optional;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the application's commands and queries for one shard. Anything that they throw becomes a {@link Problem}, except
+ * storage failures, which propagate. Used only on the applier thread.
+ */
+public final class EntityHandlerRunner<S> {
+    /** The maximum size of a result, and of the rows returned by one range read. */
+    static final int MAX_READ_BYTES = 4 << 20;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
+
+    /**
+     * A command to run, with its context.
+     *
+     * @param shape the checksum of the caller's schema for the result; null for a timer or a message, whose result is
+     *     discarded
+     */
+    public record Order(
+            String key,
+            byte[] command,
+            @Nullable Integer shape,
+            boolean keepsResult,
+            @Nullable Problem refundReason,
+            IntSupplier requiredVersion) {}
+
+    private final EntitySchema<S> schema;
+    private final String group;
+    private final String ownShards;
+    private long failures;
+
+    public EntityHandlerRunner(EntitySchema<S> schema, String group) {
+        this.schema = schema;
+        this.group = group;
+        ownShards = group.replaceFirst("/.*", "");
+    }
+
+    /**
+     * Runs a command, and records its changes in the draft. The caller may commit the draft only if the response has no
+     * problem.
+     */
+    @SuppressWarnings("unchecked") // The schema has checked the state of each request.
+    public Answer run(Order order, CommandChangeBuffer draft) {
+        return guarded(draft.scope, order.key, () -> {
+            Object request = draft.scope.decode(schema.requests().values(), order.command, order.key);
+            Object result = ((Command<S, ?>) request).run(new EntityWriter<>(schema, ownShards, order, draft));
+            Answer answer = order.shape == null ? Answer.EMPTY : answerOf(request, result, order.shape, draft.scope);
+            draft.charge(order.keepsResult ? answer.value().length : 0);
+            return answer;
+        });
+    }
+
+    @SuppressWarnings("unchecked") // The schema has checked the state of each request.
+    public Answer run(Input.Ask ask, RowSource applied) {
+        HandlerExecutionScope scope = new HandlerExecutionScope(applied);
+        return guarded(scope, ask.key(), () -> {
+            Object request = scope.decode(schema.requests().values(), ask.query(), ask.key());
+            return answerOf(
+                    request,
+                    ((Query<S, ?>) request).run(new EntityReader<>(schema, ask.key(), scope, scope)),
+                    ask.shape(),
+                    scope);
+        });
+    }
+
+    /**
+     * Returns the response to a retried command from its stored result. This works even if the leader cannot decode the
+     * command.
+     */
+    public Answer repeat(Input.Call call, byte[] result) {
+        try {
+            return schema.requests()
+                    .resultOf(schema.requests().values().decode(call.command()))
+                    .answer(result, call.shape());
+        } catch (Throwable unknown) {
+            return new Answer(result, null, null);
+        }
+    }
+
+    /** Returns the refund to send back for a refused message, or empty if the message has no compensating command. */
+    public Optional<Batch.Send> refundOf(Letter letter, Problem reason) {
+        return letter.returned(schema.name(), reason)
+                .map(refund -> Batch.Send.of(
+                        letter.fromShards().isEmpty() ? ownShards : letter.fromShards(), letter.fromType(), refund));
+    }
+
+    private Answer answerOf(Object request, @Nullable Object result, int shape, HandlerExecutionScope scope) {
+        EntityValueCodec<?> results = schema.requests().resultOf(request);
+        byte[] bytes = results.encode(result);
+        if (bytes.length > MAX_READ_BYTES) {
+            throw scope.fail(
+                    Problem.Kind.TOO_LARGE,
+                    "the " + results.role() + ": " + bytes.length + " bytes, must not exceed " + MAX_READ_BYTES
+                            + ". Nothing is changed; return it in pages");
+        }
+        return results.answer(bytes, shape);
+    }
+
+    private Answer guarded(HandlerExecutionScope scope, String key, Supplier<Answer> rule) {
+        Answer answer = Answer.EMPTY;
+        Throwable thrown = null;
+        scope.enter();
+        try {
+            answer = rule.get();
+        } catch (Throwable e) {
+            thrown = e;
+        }
+        Problem problem = scope.leave();
+        if (problem != null) {
+            return Answer.of(problem);
+        }
+        if (thrown instanceof Refusal refusal) {
+            return Answer.of(Problem.refused(refusal.code(), refusal.getMessage()));
+        }
+        if (thrown instanceof Entities.InvalidKeyException) {
+            // Do not report this as a refusal, since that would silently drop a timer or a message.
+            return Answer.of(Problem.of(Problem.Kind.INVALID_KEY, String.valueOf(thrown.getMessage())));
+        }
+        if (thrown != null) {
+            log(key, thrown);
+            return Answer.of(Problem.of(Problem.Kind.THREW, "the rule threw " + EntityStrings.describe(thrown)));
+        }
+        return answer;
+    }
+
+    /**
+     * Logs an exception from a command or query, at exponentially growing intervals, since any caller may be able to
+     * cause them.
+     */
+    private void log(String key, Throwable thrown) {
+        if (Long.bitCount(++failures) == 1 || LOG.isDebugEnabled()) {
+            String text = "a rule of \"" + group + "\" threw for " + EntityStrings.quoted(key)
+                    + ", and has changed nothing (" + failures + " since the start)";
+            try {
+                LOG.warn(text, EntityStrings.loggable(thrown, 8));
+            } catch (Throwable unprintable) {
+                LOG.warn("{}: {}", text, thrown.getClass().getName());
+            }
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package dev.coracle.entities.internal.rule;
+
+import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.rows.RowSource;
+import dev.coracle.entities.internal.schema.EntityValueCodec;
+import java.io.UncheckedIOException;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The context of one execution of a command or query, through which it reads rows. It remembers failed reads, so that
+ * the application cannot catch the exception and continue as if the row were missing.
+ */
+public final class HandlerExecutionScope implements RowSource {
+    private static final ThreadLocal<@Nullable HandlerExecutionScope> CURRENT = new ThreadLocal<>();
+
+    private final RowSource rows;
+    private @Nullable Problem problem;
+    private @Nullable UncheckedIOException storageFailure;
+
+    HandlerExecutionScope(RowSource rows) {
+        this.rows = rows;
+    }
+
+    /**
+     * Throws if called inside a command or query. A request would take effect even if the command is rolled back, and
+     * waiting for it would block the shard.
+     */
+    public static void refuseRequestInside() {
+        if (CURRENT.get() != null) {
+            throw new IllegalStateException(
+                    "a command or query must not make a request or wait for one; use Entity.send, or make the request after it has completed");
+        }
+    }
+
+    void enter() {
+        CURRENT.set(this);
+    }
+
+    /** Ends the execution, and returns its first problem or null. Rethrows any storage failure. */
+    @Nullable
+    Problem leave() {
+        CURRENT.set(null);
+        // Clear the interrupt flag, so that one command cannot affect the next.
+        Thread.interrupted();
+        if (storageFailure != null) {
+            throw storageFailure;
+        }
+        return problem;
+    }
+
+    void requireInside() {
+        if (!equals(CURRENT.get())) {
+            throw new IllegalStateException("an entity and its tables may be used only during run, and on its thread");
+        }
+    }
+
+    /** Marks the execution as failed, and returns an exception to throw in order to end it. */
+    RuntimeException fail(Problem.Kind kind, String text) {
+        if (problem == null) {
+            problem = Problem.of(kind, text);
+        }
+        return new IllegalStateException(text);
+    }
+
+    <T> T decode(EntityValueCodec<T> values, byte[] bytes, String entity) {
+        try {
+            return values.decode(bytes);
+        } catch (IllegalArgumentException e) {
+            throw fail(
+                    Problem.Kind.UNDECODABLE,
+                    "the leader cannot decode the " + values.role() + " for " + EntityStrings.quoted(entity)
+                            + ". Nothing is changed; try again when all hosts run a version that can: "
+                            + e.getMessage());
+        }
+    }
+
+    @Override
+    public byte @Nullable [] get(byte[] key) {
+        try {
+            return rows.get(key);
+        } catch (UncheckedIOException e) {
+            storageFailure = e;
+            throw e;
+        }
+    }
+
+    @Override
+    public void scan(byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor) {
+        try {
+            rows.scan(from, end, descending, visitor);
+        } catch (UncheckedIOException e) {
+            storageFailure = e;
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,95 @@
+package dev.coracle.entities.internal.schema;
+
+import dev.coracle.Codec;
+import dev.coracle.entities.EntityReport;
+import dev.coracle.entities.ParkedWork;
+import dev.coracle.entities.internal.format.Answer;
+import java.lang.reflect.Type;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The codec of an entity state, a table row, a request or a result. Callers send the checksum of their schema, and
+ * receive the leader's schema only if that differs.
+ */
+@SuppressWarnings({"unchecked", "NullAway"}) // The codec was made for T, and decodes null only from null.
+public final class EntityValueCodec<T extends @Nullable Object> {
+    public static final EntityValueCodec<EntityReport> REPORTS = new EntityValueCodec<>("report", EntityReport.class);
+    public static final EntityValueCodec<ParkedWork> PARKED = new EntityValueCodec<>("parked work", ParkedWork.class);
+
+    private final String role;
+    private final Codec.Shaped<@Nullable Object> codec;
+    private final byte[] shape;
+    private final int checksum;
+
+    EntityValueCodec(String role, Type type) {
+        this.role = role;
+        try {
+            codec = Codec.ofType(type);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("the " + role + ": " + e.getMessage(), e);
+        }
+        shape = codec.shape();
+        checksum = Arrays.hashCode(shape);
+    }
+
+    /** Returns the name of this codec in error messages and in the stored schemas. */
+    public String role() {
+        return role;
+    }
+
+    public Codec<?> codec() {
+        return codec;
+    }
+
+    public int checksum() {
+        return checksum;
+    }
+
+    public byte[] encode(@Nullable Object value) {
+        return codec.encode(value);
+    }
+
+    /** Encodes a value that will be stored, and checks that it can be decoded again. */
+    public byte[] encodeReadable(@Nullable Object value) {
+        return requireReadable(role, codec, encode(value));
+    }
+
+    /**
+     * Checks that encoded bytes can be decoded, and returns them. For example, a record's constructor may reject a list
+     * that was modified after construction, and storing that value would fail every later read.
+     */
+    public static byte[] requireReadable(String role, Codec<?> codec, byte[] bytes) {
+        try {
+            codec.decode(bytes);
+            return bytes;
+        } catch (RuntimeException e) {
+            throw new IllegalArgumentException(
+                    "the " + role
+                            + " could not be read again; pass only values that their constructors and codecs accept: "
+                            + e.getMessage(),
+                    e);
+        }
+    }
+
+    /** Decodes a value. Rejects unknown fields, so that no command writes a row back without them. */
+    public T decode(byte[] bytes) {
+        return (T) codec.decode(bytes);
+    }
+
+    public Answer answer(byte[] value, int callersChecksum) {
+        return new Answer(value, null, callersChecksum == checksum ? null : shape);
+    }
+
+    /** Decodes a value from a response on the caller's side, ignoring fields that this version does not know. */
+    public T read(byte[] value, Answer answer) {
+        try {
+            return (T) codec.decodeResult(value);
+        } catch (IllegalArgumentException e) {
+            if (answer.shape() == null) {
+                throw e;
+            }
+            return (T) codec.decodeResult(value, answer.shape());
+        }
+    }
+}

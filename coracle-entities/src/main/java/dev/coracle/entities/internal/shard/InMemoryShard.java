@@ -1,0 +1,57 @@
+package dev.coracle.entities.internal.shard;
+
+import dev.coracle.Codec;
+import dev.coracle.StateMachine;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
+import dev.coracle.entities.internal.rows.InMemoryRowStore;
+import dev.coracle.entities.internal.rows.RowStore;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/** An entity shard that keeps its rows in memory, for tests and simulations. */
+public final class InMemoryShard implements ShardStateMachine {
+    private static final Codec<List<Batch.Write>> SNAPSHOTS = Codec.list(Codec.records(Batch.Write.class));
+
+    private final InMemoryRowStore rows = new InMemoryRowStore();
+    private final ShardState state;
+
+    public InMemoryShard(EntityType<?> type, String group) {
+        this(type, group, new PoisonJobCoordinator());
+    }
+
+    public InMemoryShard(EntityType<?> type, String group, PoisonJobCoordinator neighbours) {
+        state = new ShardState(EntitySchema.of(type), group, rows, neighbours);
+    }
+
+    /** Creates a shard whose row store is wrapped, so that a test can observe each access or make it fail. */
+    public InMemoryShard(EntityType<?> type, String group, UnaryOperator<RowStore> wrapper) {
+        state = new ShardState(EntitySchema.of(type), group, wrapper.apply(rows), new PoisonJobCoordinator());
+    }
+
+    @Override
+    public ShardState state() {
+        return state;
+    }
+
+    public List<Batch.Write> rows() {
+        return rows.all();
+    }
+
+    @Override
+    public StateMachine.PinnedState snapshot() {
+        List<Batch.Write> pinned = rows.all();
+        return out -> out.write(SNAPSHOTS.encode(pinned));
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+        rows.clear();
+        rows.write(SNAPSHOTS.decode(in.readAllBytes()));
+        state.load();
+    }
+}

@@ -1,0 +1,73 @@
+package dev.coracle.entities.internal.shard;
+
+import dev.coracle.QueryableStateMachine;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.effects.Effects;
+import dev.coracle.effects.Recipient;
+import dev.coracle.effects.Returned;
+import dev.coracle.entities.EntityAdmin;
+import dev.coracle.entities.Refusal;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.Progress;
+import java.util.List;
+import java.util.Optional;
+
+/** The state machine of an entity shard, independent of where its rows are stored. */
+public interface ShardStateMachine extends DecidingStateMachine<Input, Answer>, QueryableStateMachine<Input, Answer> {
+    ShardState state();
+
+    @Override
+    default Answer apply(Input input, Effects<Input> effects) {
+        state().apply(input, effects);
+        return Answer.EMPTY;
+    }
+
+    /**
+     * Converts an undeliverable message into its refund (the compensating command), which goes to the sender's inbox.
+     */
+    @Override
+    default Optional<Input> onReturned(Returned message) {
+        String shards = message.recipient();
+        Problem reason = Problem.refused(
+                message.kind() == Returned.Kind.RECIPIENT_DELETED ? Refusal.SHARDS_DELETED : Refusal.UNDELIVERED,
+                message.reason());
+        return message.commandFor(new Recipient<>(shards, shards, Input.CODEC, input -> 0, -1))
+                .flatMap(sent -> ((Letter) sent).returned(shards, reason));
+    }
+
+    @Override
+    default Optional<Input> decide(DecidingStateMachine.Turn<Input, Answer> turn) {
+        return state().batcher.next(state().head(), turn);
+    }
+
+    @Override
+    default Answer query(Input request) {
+        return state().queries.answer(request);
+    }
+
+    @Override
+    default long receivedBytes() {
+        return state().head().inboxBytes();
+    }
+
+    @Override
+    default DecidingStateMachine.StoredWork storedWork() {
+        return state().head().storedWork();
+    }
+
+    @Override
+    default List<String> warnings() {
+        return state().head().progress().suspicions().stream()
+                .filter(Progress.Suspicion::isPause)
+                .map(pause -> "the timers and messages of "
+                        + (pause.commandClass().equals(EntityAdmin.ALL_CLASSES) ? "all classes" : pause.commandClass())
+                        + (pause.isAutomaticPause()
+                                ? " are paused, because one of them crashed or hung two leaders. Deploy a fix, and"
+                                : " were paused by an operator. To continue,")
+                        + " run `coracle entities resume`")
+                .toList();
+    }
+}

@@ -1,0 +1,75 @@
+package dev.coracle.entities.internal.work;
+
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.rows.RowOverlay;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/** Removes expired idempotency keys, and the tables and timers of deleted entities. */
+public final class ExpiredRowSweeper {
+    private static final int ROWS_PER_SWEEP = 256;
+
+    private final RowOverlay rows;
+    private final DueTimeIndex index;
+    private final TimerRows timers;
+    private final LongSupplier ids;
+    private final long nowMillis;
+    long keys;
+
+    ExpiredRowSweeper(
+            RowOverlay rows, DueTimeIndex index, TimerRows timers, LongSupplier ids, long nowMillis, long keys) {
+        this.rows = rows;
+        this.index = index;
+        this.timers = timers;
+        this.ids = ids;
+        this.nowMillis = nowMillis;
+        this.keys = keys;
+    }
+
+    /**
+     * Schedules the removal of an idempotency key's row, rounded up to a whole second so that removals are batched. A
+     * key stays valid until it is removed, so its row is never replaced.
+     */
+    public void expireAfter(Duration time, byte[] row) {
+        index.add(((nowMillis + time.toMillis()) / 1000 + 1) * 1000, ids.getAsLong(), row);
+        keys++;
+    }
+
+    /** Schedules the removal of a deleted entity's rows, starting at the given key. */
+    public void sweepLater(byte[] from) {
+        index.add(nowMillis, ids.getAsLong(), from);
+    }
+
+    /** Runs one cleanup task that is due, and returns whether there was one. */
+    public boolean step() {
+        DueTimeIndex.Due due = index.firstDue();
+        if (due == null) {
+            return false;
+        }
+        index.remove(due.timeMillis(), due.id());
+        if (due.row()[0] == RowKeys.KEPT) {
+            rows.delete(due.row());
+            keys--;
+        } else {
+            sweep(due.row());
+        }
+        return true;
+    }
+
+    private void sweep(byte[] from) {
+        byte[] end = RowKeys.of(RowKeys.OWNED, RowKeys.entityOf(from), RowKeys.numberOf(from) + 1);
+        Listing found = rows.list(from, end, false, ROWS_PER_SWEEP, Batch.FULL_BYTES, (key, value) -> value);
+        for (Listing.Item item : found.items()) {
+            if (RowKeys.isTimer(item.row())) {
+                timers.remove(item.row());
+            } else {
+                rows.delete(item.row());
+            }
+        }
+        if (found.hasMore()) {
+            sweepLater(found.items().get(found.items().size() - 1).row());
+        }
+    }
+}

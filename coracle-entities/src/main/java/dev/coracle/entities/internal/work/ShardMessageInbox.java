@@ -1,0 +1,58 @@
+package dev.coracle.entities.internal.work;
+
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.ShardMetadata;
+import dev.coracle.entities.internal.rows.RowOverlay;
+import dev.coracle.raft.Check;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+
+/** A shard's received messages in log order, as one batch sees them. Messages are removed only from the front. */
+public final class ShardMessageInbox {
+    private static final int PAGE = 64;
+
+    private final RowOverlay rows;
+    private final long receivedIndex;
+    private final Deque<Listing.Item> page = new ArrayDeque<>();
+    long takenIndex;
+    long takenBytes;
+    long taken;
+
+    ShardMessageInbox(ShardMetadata head, RowOverlay rows) {
+        this.rows = rows;
+        receivedIndex = head.receivedIndex();
+        takenIndex = head.progress().takenIndex();
+        takenBytes = head.progress().takenBytes();
+        taken = head.progress().counts().taken();
+    }
+
+    public Listing.@Nullable Item first() {
+        if (page.isEmpty() && takenIndex < receivedIndex) {
+            page.addAll(rows.source()
+                    .list(
+                            RowKeys.inbox(takenIndex + 1),
+                            RowKeys.inbox(receivedIndex + 1),
+                            false,
+                            PAGE,
+                            Listing.FULL_BYTES,
+                            (key, value) -> value)
+                    .items());
+        }
+        return page.peek();
+    }
+
+    public void remove(byte[] row) {
+        Listing.Item first = page.removeFirst();
+        Check.that(
+                Arrays.equals(first.row(), row),
+                "a message would overtake that of entry %d",
+                RowKeys.numberAt(first.row(), 1));
+        rows.delete(row);
+        taken++;
+        takenIndex = RowKeys.numberAt(row, 1);
+        takenBytes += first.value().length;
+    }
+}

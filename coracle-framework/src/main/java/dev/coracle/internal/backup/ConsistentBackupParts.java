@@ -1,0 +1,299 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.codec.CodecException;
+import dev.coracle.codec.EtcdCodec;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the parts of one {@link ConsistentBackup}, where a part is one group's snapshot and log, held open on a host.
+ * A part that fails is dropped, and can be opened again.
+ */
+final class ConsistentBackupParts implements AutoCloseable {
+    private static final int MAX_FAILURES = 3;
+
+    /** The maximum number of concurrent requests, which is well below a client's limit on pending requests. */
+    private static final int REQUESTS_AT_ONCE = 256;
+
+    private record Part(GroupRow row, long host, boolean begun, long mark, BackupHeader head) {}
+
+    /** One replica of one group. */
+    private record Source(String group, long clusterId, long memberId) {
+        static Source of(GroupRow row, long host) {
+            return new Source(
+                    row.name(),
+                    row.clusterId(),
+                    Objects.requireNonNull(row.replicaOn(host)).memberId());
+        }
+
+        @Nullable
+        ReplicaRow in(CatalogueState catalogue) {
+            GroupRow row = catalogue.group(group);
+            ReplicaRow replica =
+                    row == null || row.clusterId() != clusterId ? null : row.replicaOn(ReplicaRow.hostOf(memberId));
+            return replica != null && replica.memberId() == memberId ? replica : null;
+        }
+    }
+
+    private interface Update {
+        Part of(Part part, ByteReader reply) throws MalformedException;
+    }
+
+    private final ConsistentBackupHosts hosts;
+    private final long number;
+    private final Map<String, Part> parts = new LinkedHashMap<>();
+    private final Set<Long> used = new LinkedHashSet<>();
+    private final Map<Source, Integer> failures = new HashMap<>();
+
+    /**
+     * Failures that have not been checked against the catalogue yet. Each fails the backup, unless the catalogue shows
+     * that its replica was moved, replaced or deleted.
+     */
+    private final Map<Source, IOException> unexplained = new LinkedHashMap<>();
+
+    ConsistentBackupParts(ConsistentBackupHosts hosts, long number) {
+        this.hosts = hosts;
+        this.number = number;
+    }
+
+    boolean has(String group) {
+        return parts.containsKey(group);
+    }
+
+    boolean haveEffects() {
+        return parts.values().stream().anyMatch(Part::begun);
+    }
+
+    long highestMark() {
+        return parts.values().stream().mapToLong(Part::mark).max().orElse(0);
+    }
+
+    /**
+     * Drops the parts whose replicas are no longer in the catalogue. Throws any earlier failure that the catalogue's
+     * changes do not explain.
+     */
+    void follow(CatalogueState catalogue) throws IOException {
+        requireExplained(catalogue);
+        parts.values().removeIf(part -> Source.of(part.row, part.host).in(catalogue) == null);
+    }
+
+    void requireExplained(CatalogueState catalogue) throws IOException {
+        for (Map.Entry<Source, IOException> failure : unexplained.entrySet()) {
+            ReplicaRow replica = failure.getKey().in(catalogue);
+            if (replica != null && !replica.leaving()) {
+                throw failure.getValue();
+            }
+        }
+        unexplained.clear();
+    }
+
+    /**
+     * Takes snapshots of the given groups concurrently, and returns false if any has failed. Another host is tried only
+     * if a host does not run the group, and not after a failure, because taking the snapshot may be what crashed the
+     * replica.
+     */
+    boolean maybeOpen(List<GroupRow> rows) {
+        for (boolean leaving : List.of(false, true)) {
+            for (long host : hosts.ids()) {
+                List<GroupRow> there = rows.stream()
+                        .filter(row -> !has(row.name()) && row.hosts(leaving).contains(host))
+                        .toList();
+                if (!there.isEmpty() && unexplained.isEmpty()) {
+                    open(host, there);
+                }
+            }
+        }
+        return unexplained.isEmpty();
+    }
+
+    private void open(long host, List<GroupRow> rows) {
+        used.add(host);
+        renewAllBut(host);
+        Map<GroupRow, CompletableFuture<byte[]>> replies = new LinkedHashMap<>();
+        rows.forEach(row -> replies.put(row, send(host, ConsistentBackupRequest.Step.OPEN, row.name(), row.id())));
+        replies.forEach((row, reply) -> {
+            Source source = Source.of(row, host);
+            try {
+                ByteReader in = new ByteReader(SnapshotDownloadStream.await(reply));
+                if (in.hasMore()) {
+                    Part part = new Part(row, host, in.bool("begun"), in.int64("mark"), BackupHeader.decode(in.rest()));
+                    // Accept the part only from the expected replica. The host's catalogue may be older or newer than
+                    // the one used here.
+                    if (part.head.id() == source.memberId) {
+                        parts.put(row.name(), part);
+                    }
+                }
+            } catch (IOException | MalformedException e) {
+                unexplained.put(source, failed(row.name(), e));
+            }
+        });
+    }
+
+    /**
+     * Fetches each group's current barrier number, and returns whether all parts are still available. See
+     * {@link ConsistentBackupRequest.Step#PROBE}.
+     */
+    boolean maybeProbe(long deleted) {
+        return maybeUpdate(
+                part -> true,
+                ConsistentBackupRequest.Step.PROBE,
+                deleted,
+                (part, in) -> in.hasMore()
+                        ? new Part(part.row, part.host, in.bool("begun"), in.int64("mark"), part.head)
+                        : part);
+    }
+
+    /**
+     * Ends each part just before the given barrier, and returns whether all parts are still available. A group that had
+     * no effects yet confirms afterwards that it still has none.
+     */
+    boolean maybeMark(long mark) {
+        Update ending = (part, in) ->
+                new Part(part.row, part.host, part.begun, mark, part.head.endingAt(in.int64("lastIndex")));
+        return maybeUpdate(Part::begun, ConsistentBackupRequest.Step.MARK, mark, ending)
+                && maybeUpdate(part -> !part.begun, ConsistentBackupRequest.Step.MARK, 0, ending);
+    }
+
+    private boolean maybeUpdate(Predicate<Part> which, ConsistentBackupRequest.Step step, long value, Update update) {
+        int count = parts.size();
+        List<Part> chosen = parts.values().stream().filter(which).toList();
+        for (int first = 0; first < chosen.size(); first += REQUESTS_AT_ONCE) {
+            Map<Part, CompletableFuture<byte[]>> replies = new LinkedHashMap<>();
+            chosen.subList(first, Math.min(chosen.size(), first + REQUESTS_AT_ONCE))
+                    .forEach(part -> replies.put(part, send(part.host, step, part.row.name(), value)));
+            replies.forEach((part, reply) -> {
+                try {
+                    parts.put(part.row.name(), update.of(part, new ByteReader(SnapshotDownloadStream.await(reply))));
+                } catch (IOException | MalformedException e) {
+                    forget(Source.of(part.row, part.host), e);
+                }
+            });
+        }
+        return parts.size() == count;
+    }
+
+    private void forget(Source source, Exception cause) {
+        parts.remove(source.group);
+        if (failures.merge(source, 1, Integer::sum) >= MAX_FAILURES) {
+            unexplained.put(source, failed(source.group, cause));
+        }
+    }
+
+    /**
+     * Returns the groups and shard sets with which a group exchanges messages, or null if the group's host is too old
+     * to report them.
+     */
+    @Nullable
+    List<String> partnersOf(String group) throws IOException {
+        Part part = parts.get(group);
+        if (part == null || !part.begun) {
+            return List.of();
+        }
+        ByteReader reply = fetch(part, ConsistentBackupRequest.Step.PARTNERS, group);
+        try {
+            return reply.hasMore() ? reply.list("partners", each -> each.text("name")) : null;
+        } catch (MalformedException e) {
+            throw failed(group, e);
+        }
+    }
+
+    void write(String group, OutputStream out) throws IOException, StorageException {
+        Part part = parts.get(group);
+        if (part == null) {
+            Objects.requireNonNull(hosts.older()).write(group, out);
+            return;
+        }
+        String kind = part.row.traits().kind();
+        InputStream data = new SnapshotDownloadStream(
+                part.head.dataBytes(),
+                () -> fetch(part, ConsistentBackupRequest.Step.DATA, group).rest());
+        GroupBackupFormat.write(
+                part.head.withKind(kind),
+                data,
+                sink -> {
+                    try {
+                        for (ByteReader page = fetch(part, ConsistentBackupRequest.Step.ENTRIES, group);
+                                page.hasMore();
+                                page = fetch(part, ConsistentBackupRequest.Step.ENTRIES, group)) {
+                            while (page.hasMore()) {
+                                sink.accept(EtcdCodec.INSTANCE.entries().decode(page.bytes("entry")));
+                            }
+                        }
+                    } catch (MalformedException | CodecException e) {
+                        throw failed(group, e);
+                    }
+                },
+                out);
+    }
+
+    private ByteReader fetch(Part part, ConsistentBackupRequest.Step step, String group) throws IOException {
+        renewAllBut(part.host);
+        return await(group, send(part.host, step, group, 0));
+    }
+
+    private void renewAllBut(long busy) {
+        for (long host : used) {
+            if (host != busy) {
+                var unused = send(host, ConsistentBackupRequest.Step.RENEW, "", 0);
+            }
+        }
+    }
+
+    private CompletableFuture<byte[]> send(long host, ConsistentBackupRequest.Step step, String group, long mark) {
+        return hosts.call(host, new ConsistentBackupRequest(step, number, group, mark));
+    }
+
+    private static ByteReader await(String group, CompletableFuture<byte[]> reply) throws IOException {
+        try {
+            return new ByteReader(SnapshotDownloadStream.await(reply));
+        } catch (IOException e) {
+            throw failed(group, e);
+        }
+    }
+
+    private static IOException failed(String group, Exception cause) {
+        return new IOException(
+                "the backup of group \"" + group + "\" failed: "
+                        + ReplicaRow.namingHosts(String.valueOf(cause.getMessage())) + ". "
+                        + HostBackupHeader.LEAVE_OUT,
+                cause);
+    }
+
+    /**
+     * Sends a step to the given hosts and waits for them. Failures are ignored, because everything that a host holds
+     * for a backup expires automatically.
+     */
+    void tell(Collection<Long> receivers, ConsistentBackupRequest.Step step) {
+        for (CompletableFuture<byte[]> reply :
+                receivers.stream().map(host -> send(host, step, "", 0)).toList()) {
+            try {
+                SnapshotDownloadStream.await(reply);
+            } catch (IOException e) {
+                // Ignore the error. Any part on that host fails when it is next used.
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        tell(used, ConsistentBackupRequest.Step.CLOSE);
+    }
+}

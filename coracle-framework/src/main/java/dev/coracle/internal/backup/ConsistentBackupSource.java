@@ -1,0 +1,64 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.effects.leader.EffectAdmin;
+import dev.coracle.internal.effects.leader.EffectAdminTask;
+import dev.coracle.internal.effects.leader.RecipientResolver;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.LogRetentionHolds;
+import dev.coracle.node.Reply;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Entry;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+
+/**
+ * The components of one replica that a {@link ConsistentBackup} needs in order to read a snapshot and the following
+ * entries up to a barrier. Thread-safe.
+ *
+ * @param required supplies the version that the hosts require, which the group's own log may not record
+ * @param releaseFiles must be called once; until then the replica's files are kept, even if the replica is moved or
+ *     deleted
+ */
+public record ConsistentBackupSource(
+        BackupSource snapshots,
+        LogRetentionHolds holds,
+        EffectState effects,
+        EffectAdmin control,
+        LeaderRoute route,
+        RaftNodeHolder node,
+        Log log,
+        RecipientResolver addresses,
+        Supplier<CompatibilityVersion> required,
+        Runnable releaseFiles) {
+    /**
+     * Reads applied entries in the range [low, high). Returns an empty list if the entries are no longer in the log.
+     */
+    public interface Log {
+        List<Entry> read(long low, long high, long maxBytes) throws StorageException;
+    }
+
+    /**
+     * Advances the group to a backup barrier, unless the group has not started to use effects. Completes {@code reply}
+     * when this replica has applied the change.
+     */
+    void mark(long mark, long deadlineNanos, Reply<Long> reply) {
+        EffectAdminTask task = new EffectAdminTask(EffectAdminTask.Action.MARK, "", new EffectId(0, mark, 0), control);
+        new RetryingRequest<>(
+                        route,
+                        task,
+                        deadlineNanos,
+                        ReplyCallbacks.onDone(reply, status -> catchUp(deadlineNanos, reply)))
+                .begin();
+    }
+
+    void catchUp(long deadlineNanos, Reply<Long> reply) {
+        Objects.requireNonNull(node.get()).read(deadlineNanos, reply);
+    }
+}

@@ -1,0 +1,144 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.StartException;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.directory.ConfigurationReplayer;
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.EntryEnvelope;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.NativeLogFormat;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Bytes;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeTransition;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.ConfChangeV2;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.EntryType;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Writes the log with which a restored or recovered hosted group starts over, with a single replica as its only member.
+ *
+ * @param id the member ID of that replica
+ * @param log appends each entry as committed
+ */
+public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
+    private static final long READ_BYTES = 1 << 20;
+
+    /**
+     * The number of terms that are skipped to allow for elections after the last known term. It is small, because a
+     * later restore may have to exceed the result using only its clock.
+     */
+    private static final long TERM_MARGIN = 100;
+
+    /**
+     * Returns the first term of a restored or recovered cluster, which is at least the current time in milliseconds.
+     * This exceeds any unknown terms of the old cluster, which cannot have held an election every millisecond.
+     */
+    public static long firstTerm(long knownTerm, long nowMillis) {
+        return Math.max(knownTerm + TERM_MARGIN, nowMillis);
+    }
+
+    /**
+     * Writes a backup's snapshot and entries.
+     *
+     * @throws StartException if the backup does not match the group's type
+     */
+    public RestoredLog fill(
+            GroupBackupFormat.Reader reader, String group, GroupTraits traits, RestoredLog.Snapshots snapshots)
+            throws IOException, StartException, StorageException {
+        RestoredLog restored = RestoredLog.fill(reader, id, this::alone, snapshots, log);
+        String kind = reader.head().kind();
+        if (!ClusterKinds.match(traits.kind(), kind)) {
+            throw HostRestore.refused("\"" + group + "\": the backup is of " + ClusterKinds.describe(kind)
+                    + ", but the type \"" + traits.type() + "\" runs " + ClusterKinds.describe(traits.kind()));
+        }
+        if (restored.required().onDisk() && !traits.onDisk()) {
+            throw HostRestore.refused(
+                    "\"" + group + "\": the backup is of a state machine on disk, but that of the type \""
+                            + traits.type() + "\" is on the heap");
+        }
+        return restored;
+    }
+
+    /**
+     * Returns a member table with only this replica. The removed members are dropped too, because a new catalogue
+     * reuses their IDs, which could otherwise never be added.
+     */
+    private MemberTable alone(MemberTable old) {
+        MemberTable empty = new MemberTable(MemberIds.byId(), MemberIds.sorted(List.of()), 1, old.required());
+        return empty.withConfiguration(ConfState.ofVoters(id), MemberIds.byId());
+    }
+
+    /**
+     * Appends the entries that start the new cluster's first term, with this replica as the only voter. Returns the ID
+     * of the last entry.
+     */
+    public EntryId found(EntryId last, long lowestTerm, Bytes details, CompatibilityVersion required)
+            throws IOException, StorageException {
+        long term = firstTerm(last.term(), lowestTerm);
+        log.accept(change(term, last.index() + 1, ConfChangeType.ADD_NODE, id, details));
+        log.accept(new Entry(
+                term, last.index() + 2, EntryType.NORMAL, new EntryEnvelope.RequireVersion(required).encode()));
+        return new EntryId(term, last.index() + 2);
+    }
+
+    /**
+     * Appends an entry that lets a restored group publish its events immediately. Does nothing if the group does not
+     * use effects.
+     */
+    public void release(RestoredLog restored, EntryId last, long clusterId) throws IOException, StorageException {
+        if (restored.required().covers(CompatibilityVersion.EFFECTS)) {
+            log.accept(new Entry(
+                    last.term(), last.index() + 1, EntryType.NORMAL, new EffectEntry.Release(clusterId).encode()));
+        }
+    }
+
+    /**
+     * Returns the entries that make a surviving replica the only member of its group, assuming that its whole log is
+     * treated as committed.
+     */
+    public static List<Entry> ofRecovery(long id, long term, LogStore log) throws StorageException {
+        LogStore.Recovered found = log.recover(0);
+        ConfigurationReplayer members = new ConfigurationReplayer(
+                found.snapshot(), ConfState.EMPTY, NativeLogFormat.INSTANCE.changes(), warning -> {});
+        for (long next = found.snapshot().index() + 1; next <= found.lastIndex(); ) {
+            List<Entry> read = log.read(0, next, found.lastIndex() + 1, READ_BYTES);
+            Check.that(!read.isEmpty(), "entry %d is missing", next);
+            read.forEach(members::apply);
+            next += read.size();
+        }
+        List<Entry> entries = new ArrayList<>();
+        entries.add(change(term, found.lastIndex() + 1, ConfChangeType.ADD_NODE, id, Bytes.EMPTY));
+        Stream.concat(members.state().voters().stream(), members.state().learners().stream())
+                .filter(former -> former != id)
+                .forEach(former -> entries.add(change(
+                        term,
+                        found.lastIndex() + 1 + entries.size(),
+                        ConfChangeType.REMOVE_NODE,
+                        former,
+                        Bytes.EMPTY)));
+        return entries;
+    }
+
+    private static Entry change(long term, long index, ConfChangeType type, long member, Bytes details) {
+        ConfChangeV2 change =
+                new ConfChangeV2(ConfChangeTransition.AUTO, List.of(new ConfChangeSingle(type, member)), details);
+        return new Entry(
+                term,
+                index,
+                EntryType.CONF_CHANGE_V2,
+                NativeLogFormat.INSTANCE.changes().encode(change));
+    }
+}

@@ -1,0 +1,107 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.SnapshotHeader;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+
+/**
+ * Wraps a snapshot so that its header also records the version that the group's hosts require, which the group's own
+ * log may not record.
+ */
+public final class VersionedSnapshotSource implements SnapshotStore.Source {
+    private final SnapshotStore.Source source;
+    private final byte[] prefix;
+    private final long replacedBytes;
+
+    private VersionedSnapshotSource(SnapshotStore.Source source, CompatibilityVersion required) throws IOException {
+        this.source = source;
+        // Rewrite only the member table, so that the sessions that follow it need not be held in memory.
+        InputStream data = source.data();
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        replacedBytes = SnapshotHeader.copyRequiring(data, required, out);
+        prefix = out.toByteArray();
+    }
+
+    /**
+     * Returns a snapshot source that records at least the {@code required} version. The result takes ownership of
+     * {@code source}.
+     *
+     * @param recorded the version that the group's own entries already require
+     */
+    public static SnapshotStore.Source of(
+            SnapshotStore.Source source, CompatibilityVersion required, CompatibilityVersion recorded)
+            throws StorageException {
+        if (recorded.covers(required)) {
+            return source;
+        }
+        try {
+            return new VersionedSnapshotSource(source, required);
+        } catch (IOException e) {
+            try {
+                source.close();
+            } catch (IOException closing) {
+                e.addSuppressed(closing);
+            }
+            throw new StorageException("the snapshot at " + source.metadata().index() + " cannot be read: " + e, e);
+        }
+    }
+
+    /**
+     * Returns the original snapshot without the change made by {@link #of}. This is needed if log entries follow the
+     * snapshot, because they must be applied under their original version.
+     */
+    static BackupSource.Opened original(BackupSource.Opened opened) {
+        return opened.source() instanceof VersionedSnapshotSource raised
+                ? new BackupSource.Opened(opened.head().withDataBytes(raised.source.size()), raised.source)
+                : opened;
+    }
+
+    @Override
+    public SnapshotMetadata metadata() {
+        return source.metadata();
+    }
+
+    @Override
+    public long size() {
+        return source.size() - replacedBytes + prefix.length;
+    }
+
+    @Override
+    public InputStream data() {
+        InputStream data = source.data();
+        InputStream rest = new InputStream() {
+            private boolean skipped;
+
+            @Override
+            public int read() throws IOException {
+                return behindPrefix().read();
+            }
+
+            @Override
+            public int read(byte[] target, int offset, int length) throws IOException {
+                return behindPrefix().read(target, offset, length);
+            }
+
+            private InputStream behindPrefix() throws IOException {
+                if (!skipped) {
+                    skipped = true;
+                    data.skipNBytes(replacedBytes);
+                }
+                return data;
+            }
+        };
+        return new SequenceInputStream(new ByteArrayInputStream(prefix), rest);
+    }
+
+    @Override
+    public void close() throws IOException {
+        source.close();
+    }
+}

@@ -1,0 +1,40 @@
+package dev.coracle.internal.base;
+
+import dev.coracle.raft.ConfState;
+import java.util.Collection;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Helpers for formatting and sorting member IDs, which are unsigned 64-bit numbers. */
+public final class MemberIds {
+
+    private MemberIds() {}
+
+    /** Returns a member's name for error messages and logs, such as "node 3". */
+    public static String nameOf(long id) {
+        return "node " + Long.toUnsignedString(id);
+    }
+
+    /** Returns a new, empty map that is sorted by unsigned ID. */
+    public static <T> SortedMap<Long, T> byId() {
+        return new TreeMap<>(Long::compareUnsigned);
+    }
+
+    /** Returns a new set of the given IDs, in unsigned order. */
+    public static SortedSet<Long> sorted(Collection<Long> ids) {
+        SortedSet<Long> sorted = new TreeSet<>(Long::compareUnsigned);
+        sorted.addAll(ids);
+        return sorted;
+    }
+
+    /** Returns the IDs of all voters and learners, including both sides of a joint configuration. */
+    public static SortedSet<Long> allOf(ConfState configuration) {
+        SortedSet<Long> ids = sorted(configuration.voters());
+        ids.addAll(configuration.votersOutgoing());
+        ids.addAll(configuration.learners());
+        ids.addAll(configuration.learnersNext());
+        return ids;
+    }
+}

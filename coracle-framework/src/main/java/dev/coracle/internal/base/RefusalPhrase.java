@@ -1,0 +1,99 @@
+package dev.coracle.internal.base;
+
+import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The refusals that a process recognizes by their message and reacts to. Released versions match on these exact
+ * phrases, so the phrases are part of the wire format and must never change. They are written and recognized only here.
+ * The rest of a message may change.
+ */
+public enum RefusalPhrase {
+    /**
+     * The receiver cannot decode a call. If the call is well-formed, this means that the receiver's version does not
+     * support the RPC type.
+     */
+    UNREADABLE_CALL("request of kind %s: "),
+
+    /**
+     * The caller's certificate lacks the member role. An older release also responds with this to an unknown RPC type,
+     * which it assumes to be for members only.
+     */
+    NOT_A_MEMBERS_CERTIFICATE("the certificate is not that of a member"),
+
+    /** The sender is not a member of the cluster. Released members expect this phrase at the end of the message. */
+    NO_MEMBER("%s is no member"),
+
+    /** A learner's promotion is delayed until other, lagging members respond. */
+    WAITS_FOR_OTHERS("no voter is added meanwhile"),
+
+    /** A joining host may not take over the address of a host without which some groups would lose their majority. */
+    FORMER_HOST_NEEDED("without it these groups would lose their majority"),
+
+    /**
+     * A leader of release 86047c16 refuses a member because of where the state machine is stored. That release assumes
+     * that every format level above 3 means a disk-based state machine.
+     */
+    MACHINE_ON_HEAP("has its state machine on the heap"),
+
+    MACHINE_ON_DISK("(a DiskStateMachine)"),
+
+    /** The receiver's cluster is of a different kind than the caller expects. */
+    OTHER_KIND("the cluster at this address runs %s"),
+
+    /**
+     * A query has thrown an exception, or has hung or crashed its member. The store's clients expect this phrase at the
+     * start of the message.
+     */
+    HARMFUL_QUERY("the query ");
+
+    private static final Pattern CLUSTER_ID = Pattern.compile("cluster: it is (\\d+) here");
+    private static final Pattern CLUSTER_NAME =
+            Pattern.compile("is not that of this cluster, \"(.+)\"$", Pattern.DOTALL);
+
+    private final String template;
+
+    RefusalPhrase(String template) {
+        this.template = template;
+    }
+
+    public String words() {
+        return template;
+    }
+
+    /** Returns this refusal's phrase with the given subject filled in. */
+    public String words(Object subject) {
+        return template.replace("%s", subject.toString());
+    }
+
+    public boolean isIn(String text) {
+        return text.contains(template);
+    }
+
+    public boolean isIn(String text, Object subject) {
+        return text.contains(words(subject));
+    }
+
+    public boolean ends(String text, Object subject) {
+        return text.endsWith(words(subject));
+    }
+
+    /**
+     * Extracts the cluster ID from a refusal message. An older member reveals its cluster ID only when it refuses a
+     * call meant for another cluster.
+     */
+    public static OptionalLong clusterIdIn(String text) {
+        Matcher id = CLUSTER_ID.matcher(text);
+        return id.find() ? OptionalLong.of(Long.parseUnsignedLong(id.group(1))) : OptionalLong.empty();
+    }
+
+    /**
+     * Extracts the cluster name from the message with which a join request was refused. Returns an empty string if the
+     * message has no name.
+     */
+    public static String clusterNameIn(String text) {
+        Matcher name = CLUSTER_NAME.matcher(text);
+        return name.find() ? name.group(1) : "";
+    }
+}

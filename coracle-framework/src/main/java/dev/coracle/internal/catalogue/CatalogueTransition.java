@@ -1,0 +1,261 @@
+package dev.coracle.internal.catalogue;
+
+import dev.coracle.internal.catalogue.CatalogueCommand.Create;
+import dev.coracle.internal.catalogue.CatalogueCommand.Dropped;
+import dev.coracle.internal.catalogue.CatalogueCommand.Found;
+import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.CatalogueCommand.Settle;
+import dev.coracle.raft.Check;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the catalogue's next state from one log entry. Every host in every version must compute the same state, so
+ * these rules are part of the log format. An instance is used once.
+ */
+final class CatalogueTransition {
+    private final GroupRowMap before;
+
+    /** The rows that are new or changed, by name. */
+    private final Map<String, GroupRow> changed = new TreeMap<>();
+
+    private List<GroupRow> deleted = List.of();
+    private SortedMap<String, Integer> shards;
+    private List<Long> hosts;
+    private long nextGroup;
+    private long nextKey;
+    private boolean paused;
+    private DeletedGroups deletions;
+
+    CatalogueTransition(CatalogueState state) {
+        before = state.groups();
+        shards = state.shards();
+        hosts = state.hosts();
+        nextGroup = state.nextGroup();
+        nextKey = state.nextKey();
+        paused = state.paused();
+        deletions = state.deletions();
+    }
+
+    /**
+     * Creates the groups of the {@code missing} declarations, and marks the existing {@code adopted} groups as
+     * declared.
+     */
+    CatalogueState declare(
+            List<GroupDeclaration> missing, long seed, Map<String, GroupLayout> layouts, List<GroupRow> adopted) {
+        Set<Long> clusterIds = new HashSet<>(Set.of(0L));
+        before.values().forEach(row -> clusterIds.add(row.clusterId()));
+        missing.forEach(declared -> add(declared, seed, layouts, clusterIds, false));
+        adopted.forEach(row -> put(row.declared()));
+        return state();
+    }
+
+    /**
+     * Creates groups at run time. Their cluster IDs are not checked against those of existing groups, because the
+     * random seed makes a collision negligible.
+     */
+    CatalogueState create(Create command) {
+        Set<Long> clusterIds = new HashSet<>(Set.of(0L));
+        for (GroupDeclaration declared : command.declare().declarations()) {
+            add(declared, command.declare().seed(), command.layouts(), clusterIds, takeName(declared));
+        }
+        return state();
+    }
+
+    /**
+     * Removes a name from the list of deleted declarations, and returns true if no builder has ever declared that name.
+     */
+    private boolean takeName(GroupDeclaration declared) {
+        boolean isNew = !deletions.declared().contains(declared.name());
+        deletions = deletions.withDeclared(declared.name(), false);
+        return isNew;
+    }
+
+    /**
+     * Adds the groups of one declaration. Each group gets an initial member on every host in its layout, or on all
+     * hosts if it has no layout.
+     */
+    private void add(
+            GroupDeclaration declared,
+            long seed,
+            Map<String, GroupLayout> layouts,
+            Set<Long> clusterIds,
+            boolean created) {
+        setShards(declared.name(), declared.shards());
+        for (String name : declared.groupNames()) {
+            long id = nextGroup++;
+            // Multiplying by a large odd constant spreads consecutive IDs over all bits.
+            long clusterId = (seed + id) * 0x9e37_79b9_7f4a_7c15L;
+            while (!clusterIds.add(clusterId)) {
+                clusterId++;
+            }
+            List<ReplicaRow> replicas = new ArrayList<>();
+            GroupLayout arranged = layouts.get(name);
+            List<Long> first = arranged == null ? hosts : arranged.hosts();
+            ReplicaAssignment assignment =
+                    arranged == null ? null : arranged.assignment().withoutTarget();
+            first.forEach(host -> replicas.add(new ReplicaRow(host, nextKey++, false)));
+            put(new GroupRow(id, name, declared.traits(), clusterId, first, 0, replicas, assignment, created, null));
+        }
+    }
+
+    private void setShards(String set, int count) {
+        if (shards.getOrDefault(set, 0) != count) {
+            shards = new TreeMap<>(shards);
+            shards.put(set, count);
+            shards.remove(set, 0);
+        }
+    }
+
+    CatalogueState delete(String name, List<GroupRow> rows) {
+        deleted = rows;
+        setShards(name, 0);
+        deletions = deletions
+                .with(rows.stream().map(PendingGroupDeletion::of).toList())
+                .withDeclared(name, !rows.get(0).created());
+        return state();
+    }
+
+    CatalogueState dropped(List<Dropped.Stop> reports) {
+        Map<String, PendingGroupDeletion> reported = new TreeMap<>();
+        for (Dropped.Stop report : reports) {
+            PendingGroupDeletion deletion =
+                    reported.getOrDefault(report.group(), deletions.pending().get(report.group()));
+            if (deletion != null && deletion.row().id() == report.id()) {
+                reported.put(report.group(), deletion.without(report.host(), Math.max(0, report.voters())));
+            }
+        }
+        deletions = deletions.with(List.copyOf(reported.values()));
+        return state();
+    }
+
+    CatalogueState reserve(int count) {
+        nextKey += count;
+        return state();
+    }
+
+    CatalogueState found(Found command) {
+        // Add new groups without replicas first. Their foundings then add the replicas.
+        for (GroupDeclaration declared : command.declarations()) {
+            boolean created = takeName(declared);
+            setShards(declared.name(), declared.shards());
+            for (String name : declared.groupNames()) {
+                put(new GroupRow(
+                        nextGroup++, name, declared.traits(), 0, List.of(), 0, List.of(), null, created, null));
+            }
+        }
+        command.foundings().forEach(founding -> put(founded(Objects.requireNonNull(row(founding.group())), founding)));
+        return state();
+    }
+
+    private GroupRow founded(GroupRow old, GroupRestorePlan founding) {
+        int replicas = founding.replicas();
+        GroupRow row = new GroupRow(
+                old.id(),
+                old.name(),
+                old.traits(),
+                founding.clusterId(),
+                List.of(),
+                founding.additions(),
+                List.of(new ReplicaRow(founding.memberId(), founding.seed().key(), false)),
+                replicas == 0
+                        ? null
+                        : new ReplicaAssignment(replicas, Math.min(replicas, hosts.size()), founding.host(), 0),
+                old.created(),
+                founding.seed());
+        return replicas == 0 ? placed(row, hosts, Set.of(), null) : row;
+    }
+
+    CatalogueState follow(List<Long> voters) {
+        hosts = voters;
+        return forget(Set.of());
+    }
+
+    CatalogueState forget(Set<Long> keys) {
+        before.values().stream()
+                .filter(row -> row.assignment() == null)
+                .forEach(row -> put(placed(row, hosts, keys, null)));
+        return state();
+    }
+
+    CatalogueState rearrange(List<Rearrange.Step> steps) {
+        for (Rearrange.Step step : steps) {
+            GroupLayout next = step.layout();
+            put(placed(step.expected(), next.hosts(), Set.of(), next.assignment()));
+        }
+        return state();
+    }
+
+    CatalogueState settle(List<Settle.Report> reports) {
+        reports.forEach(report -> Optional.ofNullable(row(report.group())).ifPresent(row -> put(settled(row, report))));
+        return state();
+    }
+
+    private static GroupRow settled(GroupRow row, Settle.Report report) {
+        ReplicaAssignment assignment = row.assignment();
+        if (assignment == null) {
+            return row;
+        }
+        ReplicaRow target = row.replicaOn(assignment.target());
+        return row.with(
+                row.additions(),
+                row.replicas().stream()
+                        .filter(replica -> !report.removed() || replica.key() != report.key())
+                        .toList(),
+                target != null && target.key() == report.key() ? assignment.withoutTarget() : assignment);
+    }
+
+    CatalogueState pause(boolean value) {
+        paused = value;
+        return state();
+    }
+
+    /**
+     * Returns a copy of a row with a replica on each wanted host. Replicas on other hosts are marked as leaving, and
+     * those with the forgotten keys are dropped.
+     */
+    private GroupRow placed(
+            GroupRow row, List<Long> wanted, Set<Long> forgottenKeys, @Nullable ReplicaAssignment assignment) {
+        List<ReplicaRow> replicas = new ArrayList<>();
+        List<Long> emptyHosts = new ArrayList<>(wanted);
+        for (ReplicaRow replica : row.replicas()) {
+            if (!forgottenKeys.contains(replica.key())) {
+                boolean stays = emptyHosts.remove(Long.valueOf(replica.host()));
+                replicas.add(new ReplicaRow(replica.memberId(), replica.key(), !stays));
+            }
+        }
+        int additions = row.additions();
+        for (long host : emptyHosts) {
+            additions++;
+            replicas.add(new ReplicaRow((long) additions << Integer.SIZE | host, nextKey++, false));
+        }
+        replicas.sort(Comparator.comparingLong(ReplicaRow::host));
+        return row.with(additions, replicas, assignment);
+    }
+
+    private @Nullable GroupRow row(String name) {
+        return changed.getOrDefault(name, before.get(name));
+    }
+
+    private void put(GroupRow row) {
+        Check.that(
+                row.id() < nextGroup && row.replicas().stream().allMatch(replica -> replica.key() < nextKey),
+                "group %d has an id or a key that was not given out",
+                row.id());
+        changed.put(row.name(), row);
+    }
+
+    private CatalogueState state() {
+        return new CatalogueState(
+                hosts, before.with(deleted, changed.values()), shards, nextGroup, nextKey, paused, deletions);
+    }
+}

@@ -1,0 +1,260 @@
+package dev.coracle.internal.catalogue;
+
+import dev.coracle.Codec;
+import dev.coracle.StateMachine;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.CatalogueCommand.Create;
+import dev.coracle.internal.catalogue.CatalogueCommand.Delete;
+import dev.coracle.internal.catalogue.CatalogueCommand.Found;
+import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.raft.ConfState;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+
+/**
+ * The state machine of the hosts' root group, which records the groups and the locations of their replicas. It places
+ * replicas itself only for groups that run on every voter, which follow the root group's configuration. The result of a
+ * command is {@link #ACCEPTED}, or the reason why the command was refused.
+ */
+public final class GroupCatalogue implements StateMachine<CatalogueCommand, String> {
+    public static final String ACCEPTED = "";
+
+    /** The result of a command that was planned against a state that has since changed. */
+    public static final String OUTDATED = "the group or the hosts have changed meanwhile; try again";
+
+    public static final Codec<String> RESULTS = Codec.utf8();
+
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+
+    /** The current state. Written only by the applier thread. */
+    private volatile CatalogueState state = CatalogueState.EMPTY;
+
+    /**
+     * Returns the state as of the last applied entry. During the log replay at startup, this may be older than a state
+     * on which the host has already acted. Thread-safe.
+     */
+    public CatalogueState state() {
+        return state;
+    }
+
+    /**
+     * Adds a listener that is called on the applier thread after each change. The listener must not block. Thread-safe.
+     */
+    public void addListener(Runnable listener) {
+        listeners.add(listener);
+    }
+
+    public void removeListener(Runnable listener) {
+        listeners.remove(listener);
+    }
+
+    @Override
+    public String apply(CatalogueCommand command) {
+        if (command instanceof CatalogueCommand.Declare declare) {
+            return declare(declare, Map.of());
+        } else if (command instanceof CatalogueCommand.Place place) {
+            return declare(place.declare(), place.layouts());
+        } else if (command instanceof Rearrange rearrange) {
+            return rearrange(rearrange.steps());
+        } else if (command instanceof CatalogueCommand.Settle settle) {
+            publish(new CatalogueTransition(state).settle(settle.reports()));
+        } else if (command instanceof CatalogueCommand.Pause pause) {
+            publish(new CatalogueTransition(state).pause(pause.paused()));
+        } else if (command instanceof Create create) {
+            return create(create);
+        } else if (command instanceof Delete delete) {
+            return delete(delete);
+        } else if (command instanceof CatalogueCommand.Dropped dropped) {
+            publish(new CatalogueTransition(state).dropped(dropped.reports()));
+        } else if (command instanceof CatalogueCommand.Reserve reserve) {
+            return publishIf(
+                    reserve.firstKey() == state.nextKey(),
+                    () -> new CatalogueTransition(state).reserve(reserve.count()));
+        } else if (command instanceof Found found) {
+            return publishIf(fits(found), () -> new CatalogueTransition(state).found(found));
+        } else {
+            publish(new CatalogueTransition(state).forget(Set.copyOf(((CatalogueCommand.Forget) command).keys())));
+        }
+        return ACCEPTED;
+    }
+
+    private String rearrange(List<Rearrange.Step> steps) {
+        CatalogueState before = state;
+        Set<String> names = new HashSet<>();
+        List<Rearrange.Step> fitting = steps.stream()
+                .filter(step -> fits(step, before) && names.add(step.expected().name()))
+                .toList();
+        if (!fitting.isEmpty()) {
+            publish(new CatalogueTransition(before).rearrange(fitting));
+        }
+        return fitting.size() == steps.size() ? ACCEPTED : OUTDATED;
+    }
+
+    /**
+     * Returns whether a step still matches its group's row, and places new replicas only on voters. A host that has
+     * lost its vote and its replicas therefore never gets another replica.
+     */
+    private static boolean fits(Rearrange.Step step, CatalogueState state) {
+        GroupRow row = step.expected();
+        return row.equals(state.group(row.name()))
+                && step.layout().hosts().stream()
+                        .allMatch(host ->
+                                row.replicaOn(host) != null || state.hosts().contains(host));
+    }
+
+    private String declare(CatalogueCommand.Declare command, Map<String, GroupLayout> layouts) {
+        CatalogueState before = state;
+        Set<String> names = new HashSet<>();
+        for (GroupDeclaration declared : command.declarations()) {
+            String conflict = names.add(declared.name())
+                    ? before.conflict(declared)
+                    : "\"" + declared.name() + "\" is declared twice";
+            if (conflict != null) {
+                return conflict;
+            }
+        }
+        List<GroupDeclaration> due = command.declarations().stream()
+                .filter(declared -> before.awaitsDeclaration(declared.name())
+                        && before.deletions().awaited(declared.name()).isEmpty())
+                .toList();
+        if (due.isEmpty()) {
+            return ACCEPTED;
+        }
+        List<GroupDeclaration> missing =
+                due.stream().filter(declared -> !before.has(declared.name())).toList();
+        List<GroupRow> adopted = due.stream()
+                .flatMap(declared -> before.all(declared.name()).stream())
+                .toList();
+        CatalogueState next = new CatalogueTransition(before).declare(missing, command.seed(), layouts, adopted);
+        int added = next.groups().size() - before.groups().size();
+        String refusal = before.lackOfRoom(added);
+        if (refusal == null && layouts.isEmpty() && !hasRoom(next)) {
+            refusal =
+                    "groups: " + before.groups().size() + " exist and " + added + " more are declared, but a host runs"
+                            + " at most " + CatalogueState.MAX_REPLICAS + "; declare fewer groups or shards";
+        } else if (refusal == null && before.hosts().isEmpty()) {
+            refusal = "no voter has an id of at most " + ReplicaRow.MAX_HOST_ID + ", which a host needs to run groups";
+        } else if (refusal == null && areOnVoters(layouts) && hasRoom(next)) {
+            // If the layouts no longer fit, nothing is created, and the host declares the missing groups again.
+            publish(next);
+        }
+        return refusal == null ? ACCEPTED : refusal;
+    }
+
+    private boolean areOnVoters(Map<String, GroupLayout> layouts) {
+        return layouts.values().stream().allMatch(each -> state.hosts().containsAll(each.hosts()));
+    }
+
+    /** Returns whether the new state adds no replicas to any host beyond the per-host limit. */
+    private boolean hasRoom(CatalogueState next) {
+        return next.hosts().stream()
+                .allMatch(host -> next.groups().census().replicasOn(host)
+                        <= Math.max(
+                                CatalogueState.MAX_REPLICAS,
+                                state.groups().census().replicasOn(host)));
+    }
+
+    private String create(Create command) {
+        return publishIf(
+                command.firstKey() == state.nextKey()
+                        && areNew(command.declare().declarations())
+                        && areOnVoters(command.layouts()),
+                () -> new CatalogueTransition(state).create(command));
+    }
+
+    private boolean areNew(List<GroupDeclaration> declarations) {
+        Set<String> names = new HashSet<>();
+        return !state.hosts().isEmpty()
+                && state.lackOfRoom(declarations.stream()
+                                .mapToLong(each -> Math.max(1, each.shards()))
+                                .sum())
+                        == null
+                && declarations.stream()
+                        .map(GroupDeclaration::name)
+                        .allMatch(name -> names.add(name)
+                                && !state.has(name)
+                                && state.deletions().awaited(name).isEmpty());
+    }
+
+    private String delete(Delete command) {
+        GroupRow first = state.first(command.name());
+        return publishIf(
+                first != null
+                        && first.id() == command.id()
+                        && first.created() == command.created()
+                        && GroupNames.setOf(command.name()).equals(command.name()),
+                () -> new CatalogueTransition(state).delete(command.name(), state.all(command.name())));
+    }
+
+    /**
+     * Returns whether a restore or recovery still fits the current state. Each new group needs exactly one
+     * {@link GroupRestorePlan}, and every other founding must refer to an existing group.
+     */
+    private boolean fits(Found command) {
+        Set<String> added = new HashSet<>();
+        command.declarations().forEach(declared -> added.addAll(declared.groupNames()));
+        Set<String> names = new HashSet<>();
+        Set<Long> keys = new HashSet<>();
+        return areNew(command.declarations())
+                && command.foundings().stream()
+                        .allMatch(founding -> names.add(founding.group())
+                                && (added.contains(founding.group()) || state.group(founding.group()) != null)
+                                && founding.fits(state.group(founding.group()))
+                                && founding.additions() > 0
+                                && founding.seed().key() > 0
+                                && founding.seed().key() < state.nextKey()
+                                && keys.add(founding.seed().key())
+                                && (founding.seed().term() > 0 || state.hosts().contains(founding.host())))
+                && names.containsAll(added);
+    }
+
+    private String publishIf(boolean fits, Supplier<CatalogueState> transition) {
+        CatalogueState next = fits ? transition.get() : null;
+        if (next == null || !hasRoom(next)) {
+            return OUTDATED;
+        }
+        publish(next);
+        return ACCEPTED;
+    }
+
+    /**
+     * Updates the list of hosts to the root group's voters, and adjusts the groups that run on every voter. The applier
+     * must call this method with each configuration that it applies, and may repeat a call. In a joint configuration,
+     * the new voters are used.
+     */
+    public void follow(ConfState configuration) {
+        List<Long> voters = configuration.voters().stream()
+                .filter(id -> id == ReplicaRow.hostOf(id))
+                .sorted()
+                .toList();
+        if (!voters.equals(state.hosts())) {
+            publish(new CatalogueTransition(state).follow(voters));
+        }
+    }
+
+    private void publish(CatalogueState next) {
+        state = next;
+        listeners.forEach(Runnable::run);
+    }
+
+    @Override
+    public PinnedState snapshot() {
+        CatalogueState pinned = state;
+        return out -> out.write(pinned.encode());
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+        try {
+            publish(CatalogueState.decode(in.readAllBytes()));
+        } catch (MalformedException e) {
+            throw new IOException("the catalogue of groups cannot be read: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+package dev.coracle.internal.catalogue;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes how one group starts over from a single replica after a restore or recovery. An existing group keeps its
+ * ID, and its other replicas are dropped.
+ *
+ * @param replaced the cluster ID of the existing group with this name, or 0 if there is none
+ * @param memberId the replica's member ID, whose upper 32 bits must exceed the group's count of added replicas
+ * @param replicas the number of replicas that the group should get, or 0 for one on every voter
+ */
+public record GroupRestorePlan(
+        String group, long replaced, long clusterId, long memberId, SeedReplica seed, int replicas) {
+    public GroupRestorePlan {
+        if (!GroupNames.isGroup(group)
+                || replicas < 0
+                || replicas > CatalogueState.MAX_HOSTS
+                || ReplicaRow.hostOf(memberId) == 0) {
+            throw new IllegalArgumentException("founding: its group, host or number of replicas is invalid");
+        }
+    }
+
+    public long host() {
+        return ReplicaRow.hostOf(memberId);
+    }
+
+    int additions() {
+        return (int) (memberId >>> Integer.SIZE);
+    }
+
+    /** Returns whether the group is still in the state for which this restore or recovery was planned. */
+    public boolean fits(@Nullable GroupRow row) {
+        if (row == null) {
+            return replaced == 0;
+        }
+        ReplicaRow survivor = row.replicaOn(host());
+        return row.clusterId() == replaced
+                && additions() > row.additions()
+                && (seed.term() == 0 || (survivor != null && survivor.key() == seed.key()));
+    }
+
+    void write(ByteWriter out) {
+        seed.write(out.text(group).int64(replaced).int64(clusterId).int64(memberId));
+        out.int32(replicas);
+    }
+
+    static GroupRestorePlan read(ByteReader in) throws MalformedException {
+        return new GroupRestorePlan(
+                in.text("group"),
+                in.int64("replaced"),
+                in.int64("clusterId"),
+                in.int64("memberId"),
+                SeedReplica.read(in),
+                in.int32("replicas"));
+    }
+}

@@ -1,0 +1,62 @@
+package dev.coracle.internal.catalogue;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import java.util.List;
+
+/**
+ * A deleted group whose remaining replicas may still form a majority. Their hosts might be partitioned from the root
+ * group, and keep acknowledging commands.
+ *
+ * @param row the group's last row in the catalogue
+ * @param awaited the hosts that have neither stopped their replica nor been removed, in ascending order
+ * @param voters the lowest number of non-leaving voters that a stopped replica has reported, or 0 if none has reported
+ */
+public record PendingGroupDeletion(GroupRow row, List<Long> awaited, int voters) {
+    public PendingGroupDeletion {
+        awaited = List.copyOf(awaited);
+    }
+
+    static PendingGroupDeletion of(GroupRow row) {
+        return new PendingGroupDeletion(row, row.hosts(), 0);
+    }
+
+    /**
+     * Returns how many of a configuration's voters are not leaving. Any later configuration also includes those voters,
+     * because only leaving replicas are removed.
+     */
+    public int staying(List<Long> configured) {
+        return (int) row.staying().stream().filter(configured::contains).count();
+    }
+
+    /** Returns an error message that explains why the group's name cannot be reused yet. */
+    public String describe() {
+        return "the deleted group \"" + row.name() + "\" may still run on the hosts " + awaited
+                + ", so its name is not free; start them, or remove them as lost";
+    }
+
+    PendingGroupDeletion without(long host, int reported) {
+        return new PendingGroupDeletion(
+                row,
+                awaited.stream().filter(each -> each != host).toList(),
+                voters == 0 || reported == 0 ? Math.max(voters, reported) : Math.min(voters, reported));
+    }
+
+    /**
+     * Returns whether the replicas that may still be running are too few to commit, even if a leader with an outdated
+     * row has removed one more voter.
+     */
+    boolean isComplete() {
+        return awaited.size() <= Math.max(0, (voters > 0 ? voters : staying(row.firstMembers())) - 1) / 2;
+    }
+
+    void write(ByteWriter out) {
+        row.write(out);
+        out.ids(awaited).int32(voters);
+    }
+
+    static PendingGroupDeletion read(ByteReader in) throws MalformedException {
+        return new PendingGroupDeletion(GroupRow.read(in), in.ids("awaited"), in.int32("voters"));
+    }
+}

@@ -1,0 +1,23 @@
+package dev.coracle.internal.catalogue;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+
+/**
+ * Identifies the replica whose log a restored or recovered group starts from. That replica must never start without its
+ * log.
+ *
+ * @param term for a recovery, the term in which the replica must first log that it is the only member; 0 if its log
+ *     already says so
+ */
+public record SeedReplica(long key, long term) {
+
+    void write(ByteWriter out) {
+        out.int64(key).int64(term);
+    }
+
+    static SeedReplica read(ByteReader in) throws MalformedException {
+        return new SeedReplica(in.int64("key"), in.int64("term"));
+    }
+}

@@ -1,0 +1,301 @@
+package dev.coracle.internal.checkpoint;
+
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.node.Disk;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.EntryId;
+import dev.coracle.wal.FileSnapshotStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages the directories of a member's checkpoints, which are named {@code INDEX-CHECKSUM}. Each directory is filled
+ * under a temporary name, and is made durable before a {@code .snap} file refers to it. A directory is kept as long as
+ * its index is held, or a {@code .snap} file refers to it or could reappear after a power failure. Thread-safe.
+ */
+public final class CheckpointDirectories implements AutoCloseable {
+    /** The name of the subdirectory of the data directory that holds the checkpoints. */
+    public static final String NAME = "checkpoints";
+
+    static final long GROUP = 0;
+
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    /**
+     * Matches the names of checkpoint directories, including temporary names and the names that a storage engine
+     * derives from them.
+     */
+    private static final Pattern OWN_NAME = Pattern.compile("([0-9a-f]{16})-.+");
+
+    private final Disk disk;
+    private final FileTree parent;
+    private final FileSnapshotStore snapshots;
+    private final SuspectFileTracker suspects = new SuspectFileTracker();
+
+    /**
+     * The open holds, each of which protects the checkpoints of one index from deletion. Guarded by {@code this}, as is
+     * {@link #temporaries}.
+     */
+    private final List<Hold> holds = new ArrayList<>();
+
+    private long temporaries;
+
+    /** The action to run after old snapshots have been purged. Accessed only by the snapshot writer thread. */
+    private Runnable afterPurge = () -> {};
+
+    /** Tests whether replacing the given checkpoint with a new one would free disk space. */
+    private volatile Predicate<Checkpoint> wasteful = checkpoint -> false;
+
+    private final AtomicBoolean demandForRoom = new AtomicBoolean();
+
+    /**
+     * Whether this object is closed, after which no directory is published or deleted. Written while holding
+     * {@code this}.
+     */
+    private volatile boolean closed;
+
+    /**
+     * Protects all checkpoint directories of one index from deletion. Closing the hold deletes the directories that are
+     * no longer needed.
+     */
+    final class Hold implements AutoCloseable {
+        private final long index;
+
+        private Hold(long index) {
+            this.index = index;
+        }
+
+        /** Returns an unused temporary path for a checkpoint directory that will be published later. */
+        FileTree newTemporary() throws IOException {
+            synchronized (CheckpointDirectories.this) {
+                requireOpen();
+                disk.createDirectories(parent.root());
+                String name;
+                do {
+                    name = String.format(Locale.ROOT, "%016x-%d.tmp", index, ++temporaries);
+                } while (parent.find(name) != null);
+                return parent.child(name);
+            }
+        }
+
+        /** Durably renames a temporary directory to its final name. The directory's files must already be synced. */
+        void publish(FileTree temporary, CheckpointFileList list) throws IOException {
+            temporary.syncDirectories(list);
+            disk.createDurably(parent.root());
+            Checkpoint target = of(index, list);
+            synchronized (CheckpointDirectories.this) {
+                requireOpen();
+                if (disk.exists(target.tree().root())) {
+                    // Repair the existing directory in place instead of replacing it, because a .snap file may refer to
+                    // it.
+                    mend(target, new Checkpoint(temporary, list));
+                } else {
+                    disk.rename(temporary.root(), target.tree().root());
+                }
+                disk.syncDirectory(parent.root());
+            }
+        }
+
+        @Override
+        public void close() {
+            synchronized (CheckpointDirectories.this) {
+                if (holds.remove(this)) {
+                    sweep();
+                }
+            }
+        }
+    }
+
+    /** Creates the manager for the checkpoints directory that is a sibling of the snapshot directory. */
+    public CheckpointDirectories(Disk disk, FileSnapshotStore snapshots) {
+        this.disk = disk;
+        this.parent = new FileTree(disk, snapshots.directory().resolveSibling(NAME));
+        this.snapshots = snapshots;
+    }
+
+    FileSnapshotStore snapshots() {
+        return snapshots;
+    }
+
+    SuspectFileTracker suspects() {
+        return suspects;
+    }
+
+    synchronized Hold hold(long index) {
+        Hold hold = new Hold(index);
+        holds.add(hold);
+        return hold;
+    }
+
+    Checkpoint of(long index, CheckpointFileList list) {
+        return new Checkpoint(parent.child(String.format(Locale.ROOT, "%016x-%08x", index, list.checksum())), list);
+    }
+
+    /**
+     * Returns the checkpoint that a {@code .snap} file refers to. Returns null if the snapshot is not a checkpoint, or
+     * if the {@code .snap} file itself contains the files, as it does when it was received by a version without
+     * checkpoints.
+     */
+    @Nullable
+    Checkpoint namedBy(SnapshotStore.Source source, CheckpointManifest manifest) {
+        CheckpointFileList list = manifest.files();
+        return list == null || source.size() > manifest.size()
+                ? null
+                : of(source.metadata().index(), list);
+    }
+
+    private @Nullable Checkpoint namedBy(EntryId id) throws IOException, StorageException {
+        try (SnapshotStore.Source source = snapshots.open(GROUP, id)) {
+            return namedBy(source, CheckpointManifest.read(source.data()));
+        }
+    }
+
+    /** Returns the checkpoint of the newest snapshot, or null if that snapshot has none or cannot be read. */
+    @Nullable
+    Checkpoint newest() {
+        try {
+            List<EntryId> ids = snapshots.list(GROUP);
+            return ids.isEmpty() ? null : namedBy(ids.get(0));
+        } catch (IOException | StorageException e) {
+            LOG.debug("the newest snapshot cannot be read", e);
+            return null;
+        }
+    }
+
+    /**
+     * Verifies all files of the newest checkpoint, and returns a description of the first problem. Reports nothing if a
+     * running member has replaced the checkpoint in the meantime.
+     */
+    public Optional<String> findDamage() {
+        Checkpoint checkpoint = newest();
+        try {
+            if (checkpoint != null) {
+                checkpoint.verify();
+            }
+        } catch (IOException | Checkpoint.DamagedException e) {
+            Checkpoint now = newest();
+            if (checkpoint != null && now != null && now.tree().equals(checkpoint.tree())) {
+                return Optional.of(String.valueOf(e.getMessage()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static void mend(Checkpoint existing, Checkpoint equal) throws IOException {
+        try {
+            existing.mendFrom(equal);
+        } catch (Checkpoint.DamagedException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    void setWasteful(Predicate<Checkpoint> test) {
+        wasteful = test;
+    }
+
+    /**
+     * Called when the leader's checkpoint does not fit on the disk. Requests a new local snapshot if that would free
+     * space. A lagging member applies no entries, so it would otherwise never take one.
+     */
+    void onLackOfRoom() {
+        Checkpoint newest = newest();
+        if (newest != null && wasteful.test(newest)) {
+            demandForRoom.set(true);
+        }
+    }
+
+    boolean takeDemandForRoom() {
+        return demandForRoom.getAndSet(false);
+    }
+
+    /**
+     * Sets the action to run when old snapshots are purged, which happens after the log has recorded a newer snapshot.
+     */
+    void afterNextPurge(Runnable action) {
+        afterPurge = action;
+    }
+
+    void onPurged() {
+        sweep();
+        afterPurge.run();
+    }
+
+    /**
+     * Deletes the checkpoint directories that are no longer needed. A failure is logged, and the next call tries again.
+     */
+    public synchronized void sweep() {
+        try {
+            if (closed || !disk.exists(parent.root())) {
+                return;
+            }
+            for (String name : disk.list(parent.root())) {
+                Matcher own = OWN_NAME.matcher(name);
+                if (own.matches() && !isNeeded(Long.parseUnsignedLong(own.group(1), 16), parent.child(name))) {
+                    // First make the deletion of the .snap file durable, so that it cannot reappear without its
+                    // checkpoint after a crash.
+                    disk.syncDirectory(snapshots.directory());
+                    parent.child(name).delete();
+                }
+            }
+        } catch (IOException | StorageException e) {
+            LOG.warn("old checkpoints in {} cannot be deleted: {}", parent.root(), e.toString());
+        }
+    }
+
+    private boolean isNeeded(long index, FileTree directory) throws StorageException {
+        if (holds.stream().anyMatch(hold -> hold.index == index)) {
+            return true;
+        }
+        for (EntryId id : snapshots.list(GROUP)) {
+            try {
+                Checkpoint named = id.index() == index ? namedBy(id) : null;
+                if (named != null && named.tree().equals(directory)) {
+                    return true;
+                }
+            } catch (IOException | StorageException unreadable) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Renames a corrupt file so that no later start uses it. No further checkpoint is published, because it would
+     * contain the same file.
+     */
+    synchronized void setAside(Checkpoint checkpoint, CheckpointFileList.File file) throws IOException {
+        requireOpen();
+        closed = true;
+        Path path = checkpoint.tree().path(file.name());
+        Path aside = checkpoint.tree().path(file.name() + Checkpoint.BROKEN_SUFFIX);
+        disk.rename(path, aside);
+        checkpoint.tree().syncDirectories(checkpoint.list());
+        LOG.warn("the damaged file {} is kept as {}", path, aside);
+    }
+
+    void requireOpen() throws IOException {
+        if (closed) {
+            throw new IOException("the member has stopped");
+        }
+    }
+
+    /**
+     * Prevents further changes, after waiting for any change in progress. Called before the data directory is unlocked.
+     */
+    @Override
+    public synchronized void close() {
+        closed = true;
+    }
+}

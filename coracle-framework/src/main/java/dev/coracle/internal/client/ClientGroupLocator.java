@@ -1,0 +1,193 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Member;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.request.ParkedRequests;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.route.HostedLeaderLocator;
+import dev.coracle.internal.route.MonitoredPeer;
+import dev.coracle.internal.route.MonitoredPeerRegistry;
+import dev.coracle.internal.route.RequestDestination;
+import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.node.Failure;
+import dev.coracle.raft.RawNode;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Locates one hosted group for a client, using the result of the latest {@linkplain GroupLocationResolver lookup}. Thread-safe.
+ */
+final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocationResolver.Client {
+    /** A validated location of the group, and the ID of the cluster of hosts that reported it. */
+    private record Place(long rootId, GroupRow row) {}
+
+    private final ExpectedGroup expected;
+    private final ClusterBinding cluster;
+    private final MonitoredPeerRegistry peers;
+    private final GroupLocationResolver lookups;
+
+    private volatile @Nullable Place place;
+    private volatile int shards;
+
+    /**
+     * The first location found in the current cluster. Its group ID distinguishes this group from a later group with
+     * the same name. Written only by the worker thread.
+     */
+    private volatile @Nullable Place first;
+
+    /** Whether the group is known to have been deleted. Never reset. */
+    private volatile boolean deleted;
+
+    ClientGroupLocator(
+            ExpectedGroup expected,
+            ClusterBinding cluster,
+            MonitoredPeerRegistry peers,
+            GroupLocationResolver lookups,
+            ParkedRequests parked) {
+        super(expected.name(), peers.sender, parked);
+        this.expected = expected;
+        this.cluster = cluster;
+        this.peers = peers;
+        this.lookups = lookups;
+        noLeaderReason = "no host has located it yet";
+    }
+
+    @Override
+    public String name() {
+        return expected.name();
+    }
+
+    boolean isDeleted() {
+        return deleted;
+    }
+
+    /** Returns whether this locator is bound to an older group that had the same name as the given group. */
+    boolean precedes(GroupRow row) {
+        Place known = first;
+        return known != null && known.rootId == cluster.id() && known.row.id() < row.id();
+    }
+
+    /**
+     * Returns the number of shards in the group's shard set, or 0 if the group is not a shard or has not been located.
+     */
+    int shards() {
+        return shards;
+    }
+
+    /**
+     * Returns the hosts that have a replica, identified by host ID, or an empty list until the group has been located.
+     */
+    List<Member> members() {
+        Place known = place;
+        long leader = leader();
+        return cluster.members().members().stream()
+                .filter(host -> known != null && known.row.replicaOn(host.id()) != null)
+                .map(host -> new Member(
+                        host.id(), host.address(), host.id() == leader ? Member.Role.LEADER : Member.Role.VOTER))
+                .toList();
+    }
+
+    @Override
+    public @Nullable RequestDestination locate(RetryingRequest<?> attempt, long nowNanos) {
+        Place known = place;
+        if (deleted) {
+            attempt.giveUp(ReplyCallbacks.refused(GroupNames.deleted(name())));
+            return null;
+        } else if (known == null || known.rootId != cluster.id()) {
+            park(attempt, noLeaderReason);
+            return null;
+        } else if (attempt.task() instanceof LocateGroupTask task) {
+            attempt.onReply(TaskCodec.result(task, VoidResult.DONE, ""), RawNode.NONE);
+            return null;
+        }
+        return choose(attempt, nowNanos, known.row);
+    }
+
+    @Override
+    protected @Nullable MonitoredPeer peer(long host) {
+        Place known = place;
+        for (Member member : cluster.members().members()) {
+            if (known != null && member.id() == host && !member.address().isEmpty()) {
+                return peers.of(host, known.rootId, member.address());
+            }
+        }
+        return null;
+    }
+
+    @Override
+    protected void lookUp() {
+        lookups.request(this);
+    }
+
+    @Override
+    protected String explain(Throwable error, MonitoredPeer peer) {
+        return RpcCalls.isOtherCluster(error) ? expected.noReplicaAt(peer.address) : RpcCalls.text(error);
+    }
+
+    @Override
+    public GroupLocationResolver.Lookup beginLookup() {
+        // Only requests that are already waiting may be failed by this lookup. Its result may be out of date for later
+        // requests.
+        List<RetryingRequest<?>> waiting = parked.list();
+        return new GroupLocationResolver.Lookup() {
+            @Override
+            public void found(long rootId, GroupLocations.Location location) {
+                Place earliest = first;
+                if (precedes(location.row())) {
+                    absent();
+                    return;
+                } else if (earliest != null
+                        && earliest.rootId == rootId
+                        && earliest.row.id() != location.row().id()) {
+                    // Ignore the stale response: that host still lists an older group with the same name.
+                    return;
+                }
+                String conflict = expected.conflict(location);
+                if (conflict != null) {
+                    place = null;
+                    failed(ReplyCallbacks.refused("it " + conflict));
+                    return;
+                }
+                Place before = place;
+                shards = location.shards();
+                place = new Place(rootId, location.row());
+                first = earliest != null && earliest.rootId == rootId ? earliest : place;
+                boolean newLeader = location.leaderHost() != 0 && location.leaderHost() != leader();
+                if (newLeader) {
+                    onLeader(location.leaderHost());
+                }
+                if (newLeader || before == null || before.rootId != rootId) {
+                    parked.wakeAll();
+                }
+            }
+
+            @Override
+            public void absent() {
+                Place earliest = first;
+                deleted = deleted || (earliest != null && earliest.rootId == cluster.id());
+                place = null;
+                stop(ReplyCallbacks.refused(deleted ? GroupNames.deleted(name()) : expected.absence()));
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                noLeaderReason = failure.text();
+                if (failure.kind() != Failure.Kind.NO_LEADER) {
+                    stop(ReplyCallbacks.failure(failure.kind(), describe(failure.text())));
+                }
+            }
+
+            private void stop(Failure failure) {
+                waiting.forEach(attempt -> attempt.stop(failure));
+                if (!parked.list().isEmpty()) {
+                    lookUp();
+                }
+            }
+        };
+    }
+}

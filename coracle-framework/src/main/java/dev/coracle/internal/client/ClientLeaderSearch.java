@@ -1,0 +1,214 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.World;
+import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.StaggeredCalls;
+import dev.coracle.node.Failure;
+import dev.coracle.transport.grpc.CallException;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * One pass over a cluster's known addresses, in which a client searches for the leader. Accessed only by the client's
+ * worker thread.
+ */
+final class ClientLeaderSearch {
+    /**
+     * The kind of member to search for, and the time after which the search accepts a fallback instead of waiting for
+     * more responses.
+     */
+    enum Goal {
+        /**
+         * Finds the leader, or as a fallback a member that can relay to the leader. The wait is long enough for a
+         * frozen leader to be replaced.
+         */
+        LEADER(2500),
+        /** Finds a member that knows the leader, or as a fallback any member. */
+        MEMBER(1000);
+
+        private final long fallbackNanos;
+
+        Goal(long fallbackMillis) {
+            fallbackNanos = TimeUnit.MILLISECONDS.toNanos(fallbackMillis);
+        }
+    }
+
+    /** Signals that no member of the client's cluster sent a usable response. */
+    static final class NoReplyException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        private final Failure.Kind kind;
+        private final transient List<Throwable> failures;
+
+        NoReplyException(Failure.Kind kind, Throwable mostTelling, List<Throwable> failures) {
+            super(RpcCalls.text(mostTelling), RpcCalls.cause(mostTelling));
+            this.kind = kind;
+            this.failures = failures;
+        }
+
+        /** Returns whether the call to at least one address failed with the given kind of error. */
+        boolean includes(CallException.Kind callKind) {
+            return failures.stream().anyMatch(failure -> RpcCalls.is(callKind, failure));
+        }
+
+        /**
+         * Returns the failure kind: {@code NO_LEADER}, unless the errors show an overload or a misconfiguration, which
+         * should fail requests immediately.
+         */
+        Failure.Kind kind() {
+            return kind;
+        }
+    }
+
+    private final ClusterBinding cluster;
+    private final Goal goal;
+    private final long repliesBefore;
+    private final CompletableFuture<MembersReply> result = new CompletableFuture<>();
+    private final Map<String, Throwable> failures = new LinkedHashMap<>();
+    private final Map<String, MembersReply> replies = new LinkedHashMap<>();
+
+    private ClientLeaderSearch(ClusterBinding cluster, Goal goal) {
+        this.cluster = cluster;
+        this.goal = goal;
+        this.repliesBefore = cluster.replyCount();
+    }
+
+    /**
+     * Starts a search.
+     *
+     * @param suspects addresses that may be faulty; they are contacted last, in the given order
+     */
+    static ClientLeaderSearch begin(ClusterBinding cluster, World.Worker worker, Goal goal, List<String> suspects) {
+        ClientLeaderSearch search = new ClientLeaderSearch(cluster, goal);
+        List<String> order = cluster.addresses();
+        order.sort(Comparator.comparing(cluster::hasPendingCall).thenComparingInt(suspects::indexOf));
+        CompletableFuture<MembersReply> calls =
+                StaggeredCalls.first(worker, order, StaggeredCalls.STEP_NANOS, search::ask);
+        var unused = calls.whenComplete((reply, error) -> {
+            if (error == null) {
+                search.result.complete(reply);
+            } else {
+                search.exhausted(error);
+            }
+        });
+        unused = search.result.whenComplete((reply, error) -> calls.cancel(false));
+        worker.schedule(search::useFallback, goal.fallbackNanos);
+        return search;
+    }
+
+    /**
+     * Returns a future that completes with the best response, which may name no leader, or fails with a
+     * {@link NoReplyException}. Canceling the future ends the search.
+     */
+    CompletableFuture<MembersReply> result() {
+        return result;
+    }
+
+    /** Returns the addresses at which a different cluster has responded. */
+    List<String> otherClusters() {
+        return failures.entrySet().stream()
+                .filter(failure -> RpcCalls.isOtherCluster(failure.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    private CompletableFuture<MembersReply> ask(String address) {
+        return askUnlessFailed(address)
+                // Ask the reported leader for confirmation, because it may be frozen or deposed.
+                .thenCompose(reply -> reply.knowsLeader() && !meetsGoal(reply)
+                        ? askUnlessFailed(reply.list().leaderAddress())
+                        : CompletableFuture.completedFuture(reply))
+                .thenCompose(reply -> meetsGoal(reply)
+                        ? CompletableFuture.completedFuture(reply)
+                        : CompletableFuture.failedFuture(new IOException(reply.address() + " does not lead")));
+    }
+
+    private CompletableFuture<MembersReply> askUnlessFailed(String address) {
+        Throwable failure = failures.get(address);
+        if (failure != null) {
+            return CompletableFuture.failedFuture(failure);
+        }
+        return cluster.ask(address).whenComplete((reply, error) -> {
+            if (error == null) {
+                replies.put(address, reply);
+            } else {
+                failures.put(address, error);
+            }
+        });
+    }
+
+    private boolean meetsGoal(MembersReply reply) {
+        return goal == Goal.LEADER ? reply.isFromLeader() : reply.knowsLeader();
+    }
+
+    private void useFallback() {
+        // Discard responses from other clusters. They can come from leaderless members that responded before the client
+        // was bound.
+        replies.values().removeIf(reply -> cluster.id() != 0 && reply.clusterId() != cluster.id());
+        // Use a relay only if its leader is unreachable. If that leader responded to this search, it has denied being
+        // the leader.
+        replies.values().stream()
+                .filter(reply ->
+                        reply.knowsLeader() && !replies.containsKey(reply.list().leaderAddress()))
+                .findFirst()
+                .or(() -> replies.values().stream()
+                        .filter(reply -> !reply.knowsLeader())
+                        .findFirst())
+                .ifPresent(result::complete);
+    }
+
+    private void exhausted(Throwable mostTelling) {
+        useFallback();
+        if (result.isDone()) {
+            return;
+        }
+        // Do not switch to a restored cluster if any member is overloaded, because that member may still belong to the
+        // old cluster.
+        List<String> foreign =
+                failures.values().stream().anyMatch(ClientLeaderSearch::isOverloaded) ? List.of() : otherClusters();
+        var unused = cluster.followRestored(foreign, repliesBefore).whenComplete((reply, error) -> {
+            if (error == null) {
+                result.complete(reply);
+            } else {
+                // Prefer the error from followRestored, which may explain why the client did not switch to the other
+                // cluster.
+                Throwable reason =
+                        RpcCalls.isOtherCluster(error) && RpcCalls.isOtherCluster(mostTelling) ? error : mostTelling;
+                result.completeExceptionally(
+                        new NoReplyException(failureKind(), reason, List.copyOf(failures.values())));
+            }
+        });
+    }
+
+    private Failure.Kind failureKind() {
+        if (!replies.isEmpty()) {
+            return Failure.Kind.NO_LEADER;
+        }
+        if (failures.values().stream().allMatch(ClientLeaderSearch::isOverloaded)) {
+            return Failure.Kind.OVERLOADED;
+        }
+        boolean misconfigured = failures.values().stream().allMatch(this::isMisconfigured);
+        boolean unlinked = failures.values().stream().anyMatch(RpcCalls::isLinkageFailure);
+        return misconfigured || unlinked ? Failure.Kind.REFUSED_CONFIG : Failure.Kind.NO_LEADER;
+    }
+
+    /**
+     * Returns whether an error shows that the client is misconfigured. A response from a different cluster counts only
+     * while the client is unbound, because later it may just mean that a member's address was reused.
+     */
+    private boolean isMisconfigured(Throwable error) {
+        return RpcCalls.isOtherCluster(error)
+                ? cluster.id() == 0
+                : RpcCalls.isUntrusted(error) || RpcCalls.is(CallException.Kind.REFUSED, error);
+    }
+
+    private static boolean isOverloaded(Throwable error) {
+        return RpcCalls.is(CallException.Kind.OVERLOADED, error);
+    }
+}

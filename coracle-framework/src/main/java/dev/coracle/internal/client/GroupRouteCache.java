@@ -1,0 +1,276 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Member;
+import dev.coracle.RaftException;
+import dev.coracle.RequestObserver;
+import dev.coracle.World;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.future.RequestPromise;
+import dev.coracle.internal.request.CodecTaskQueue;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.ParkedRequests;
+import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.request.RequestOrigin;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RequestTraces;
+import dev.coracle.internal.request.ResultDecoder;
+import dev.coracle.internal.route.RemoteRoute;
+import dev.coracle.internal.route.SenderContext;
+import dev.coracle.internal.settings.GroupTypeSettings;
+import dev.coracle.internal.version.VersionGate;
+import dev.coracle.node.transport.ByteBudget;
+import dev.coracle.raft.RawNode;
+import java.lang.ref.WeakReference;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates and caches a client's route to each hosted group. All groups share the client's threads, its connections, and
+ * two budgets: one for pending bytes and one for pending calls. No single group can use up either budget. Thread-safe.
+ */
+public final class GroupRouteCache {
+    /** The maximum number of pending calls across all groups. A single group may use at most a quarter. */
+    private static final long MAX_CALLS = 40_000;
+
+    /** The client-side state for one group: its locator, its route and its pending requests. */
+    public static final class Group {
+        private final ClientGroupLocator locator;
+        private final RemoteRoute route;
+        private final PendingRequestTracker requests;
+        private final VersionGate gate;
+
+        private Group(ClientGroupLocator locator, RemoteRoute route, PendingRequestTracker requests, VersionGate gate) {
+            this.locator = locator;
+            this.route = route;
+            this.requests = requests;
+            this.gate = gate;
+        }
+
+        public PendingRequestTracker requests() {
+            return requests;
+        }
+
+        public boolean isDeleted() {
+            return locator.isDeleted();
+        }
+
+        public VersionGate gate() {
+            return gate;
+        }
+
+        /** Returns the hosts that have a replica of the group, or an empty list until the group has been located. */
+        public List<Member> members() {
+            return locator.members();
+        }
+    }
+
+    private record Origin(LeaderRoute route, ClientGroupLocator locator, CallbackDispatcher callbacks)
+            implements RequestOrigin {
+        @Override
+        public <T extends @Nullable Object> RequestPromise<T> newPromise() {
+            return callbacks.newPromise();
+        }
+
+        @Override
+        public @Nullable Member leader(long hint) {
+            return locator.members().stream()
+                    .filter(host -> hint == RawNode.NONE
+                            ? host.role() == Member.Role.LEADER
+                            : host.id() == ReplicaRow.hostOf(hint))
+                    .findFirst()
+                    .orElse(null);
+        }
+
+        @Override
+        public boolean isHosted() {
+            return true;
+        }
+
+        @Override
+        public @Nullable Throwable failure() {
+            return null;
+        }
+    }
+
+    private final ClientRequestOrigin root;
+    private final RequestTimer timer;
+    private final Duration timeout;
+    private final @Nullable RequestObserver observer;
+    private final ByteBudget bytes;
+    private final ByteBudget calls = new ByteBudget(MAX_CALLS * RemoteRoute.Limit.CALL_UNITS);
+
+    /** The cached client-side state of each group. The map is its own lock. */
+    private final Map<ExpectedGroup, Group> groups = new LinkedHashMap<>();
+
+    /**
+     * Routes that were removed from the cache but may still be in use, and must be closed with the client. Guarded by
+     * {@link #groups}.
+     */
+    private final Deque<WeakReference<RemoteRoute>> former = new ArrayDeque<>();
+
+    /**
+     * Creates an empty cache.
+     *
+     * @param root the client's core, which has the route to the hosts' root group
+     */
+    public GroupRouteCache(
+            ClientRequestOrigin root,
+            World.Worker worker,
+            long maxPendingBytes,
+            Duration timeout,
+            @Nullable RequestObserver observer) {
+        this.observer = observer;
+        this.root = root;
+        this.timeout = timeout;
+        timer = new RequestTimer(worker);
+        bytes = new ByteBudget(maxPendingBytes);
+    }
+
+    /** Returns the client-side state for a group, which may be a shard. Does not contact any host. */
+    public Group group(String name, GroupTypeSettings<?, ?, ?> type) {
+        return group(name, type, "", 0);
+    }
+
+    /**
+     * Returns the request tracker for an operator's requests to a group. An operator sends no commands, and so needs no
+     * group type.
+     */
+    PendingRequestTracker forOperator(GroupRow row) {
+        ExpectedGroup any = new ExpectedGroup(row.name(), row.traits().type(), ClusterKinds.NONE, "", 0);
+        synchronized (groups) {
+            return current(any, 0, RequestTraces.NONE, known -> known.precedes(row)).requests;
+        }
+    }
+
+    /**
+     * Returns the client-side state for a shard, without contacting any host. Requests to the shard are refused unless
+     * its shard set has the given size.
+     */
+    public Group shard(String name, GroupTypeSettings<?, ?, ?> type, String set, int shards) {
+        return group(name, type, set, shards);
+    }
+
+    /**
+     * Asks the hosts for the number of shards in a shard set, and blocks until they respond.
+     *
+     * @throws RaftException if there is no such shard set of this type, or if no host responds in time
+     */
+    public int countShards(String set, GroupTypeSettings<?, ?, ?> type) {
+        Group first = group(GroupNames.shard(set, 0), type, set, 0);
+        try {
+            first.requests.sendVoid(new LocateGroupTask()).join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RaftException cause ? cause : e;
+        }
+        return first.locator.shards();
+    }
+
+    private Group group(String name, GroupTypeSettings<?, ?, ?> type, String set, int shards) {
+        ExpectedGroup expected = new ExpectedGroup(name, type.name(), type.template().kind, set, shards);
+        RequestTraces traces = new RequestTraces(type.template().requestObserverOr(observer), name);
+        synchronized (groups) {
+            return current(expected, type.template().maxEntryBytes, traces, known -> false);
+        }
+    }
+
+    /**
+     * Returns a group's cached state, and replaces it first if the group was deleted or the state is outdated. Callers
+     * that hold the old state keep referring to the old group.
+     */
+    private Group current(
+            ExpectedGroup expected,
+            long maxEntryBytes,
+            RequestTraces traces,
+            Predicate<ClientGroupLocator> isOutdated) {
+        Group known = groups.get(expected);
+        if (known == null || known.locator.isDeleted() || isOutdated.test(known.locator)) {
+            Optional.ofNullable(known).ifPresent(this::retire);
+            known = newGroup(expected, maxEntryBytes, traces);
+            groups.put(expected, known);
+        }
+        return known;
+    }
+
+    /**
+     * Evicts a group or a shard set from the cache, so that later calls locate it again. The name may now belong to a
+     * different group.
+     */
+    public void forget(String name) {
+        synchronized (groups) {
+            groups.keySet().stream()
+                    .filter(expected -> GroupNames.setOf(expected.name()).equals(name))
+                    .toList()
+                    .forEach(expected -> retire(Objects.requireNonNull(groups.remove(expected))));
+        }
+    }
+
+    /**
+     * Adds a group's route to the former routes. Also checks the two oldest entries, so that garbage-collected
+     * references do not accumulate.
+     */
+    private void retire(Group group) {
+        for (int i = 0; i < 2 && !former.isEmpty(); i++) {
+            WeakReference<RemoteRoute> oldest = former.remove();
+            if (oldest.get() != null) {
+                former.add(oldest);
+            }
+        }
+        former.add(new WeakReference<>(group.route));
+    }
+
+    private Group newGroup(ExpectedGroup expected, long maxEntryBytes, RequestTraces traces) {
+        SenderContext sender = root.peers.sender;
+        ParkedRequests parked = new ParkedRequests();
+        ClientGroupLocator locator = new ClientGroupLocator(expected, root.cluster(), root.peers, root.lookups, parked);
+        RemoteRoute route = new RemoteRoute(
+                sender,
+                locator,
+                parked,
+                ResultDecoder.in(new CodecTaskQueue(sender.codecs(), timer), sender.clock()),
+                new RemoteRoute.Limit(calls.open(RemoteRoute.Limit.CALL_UNITS), expected.name()));
+        PendingRequestTracker requests = new PendingRequestTracker(
+                new Origin(route, locator, root.callbacks),
+                Long.MAX_VALUE,
+                bytes.open(maxEntryBytes + PendingRequestTracker.REQUEST_OVERHEAD_BYTES),
+                timeout,
+                traces);
+        return new Group(locator, route, requests, VersionGate.ofClient(route, root.cluster()::id));
+    }
+
+    long nanoTime() {
+        return root.route().nanoTime();
+    }
+
+    /** Closes the route to the root group, and fails the pending requests of all groups. */
+    public void close() {
+        // Collect the routes first. A former route with pending requests may be referenced only by the root's timer,
+        // which is closed next.
+        List<RemoteRoute> earlier = routes();
+        root.close();
+        timer.close();
+        Stream.concat(earlier.stream(), routes().stream()).distinct().forEach(RemoteRoute::close);
+    }
+
+    private List<RemoteRoute> routes() {
+        synchronized (groups) {
+            return Stream.concat(
+                            groups.values().stream().map(group -> group.route),
+                            former.stream().flatMap(reference -> Stream.ofNullable(reference.get())))
+                    .toList();
+        }
+    }
+}

@@ -1,0 +1,313 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Member;
+import dev.coracle.internal.backup.CatalogueReply;
+import dev.coracle.internal.backup.ConsistentBackup;
+import dev.coracle.internal.backup.ConsistentBackupHosts;
+import dev.coracle.internal.backup.ConsistentBackupRequest;
+import dev.coracle.internal.backup.GroupSelection;
+import dev.coracle.internal.backup.HostBackupHeader;
+import dev.coracle.internal.backup.SnapshotDownloadStream;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.text.Phrase;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Downloads one backup of hosted groups from the hosts. Blocks the calling thread. */
+public final class HostBackupDownloader {
+    private static final String UNCONFIRMED =
+            "the backup's list of groups is unconfirmed, since the hosts have no majority: it lacks any group that only the silent hosts know";
+
+    private final OperatorCalls calls;
+    private final CatalogueState catalogue;
+
+    /** The address of each host by ID, as of the last read of the catalogue. The host that was asked comes first. */
+    private final Map<Long, String> addresses = new LinkedHashMap<>();
+
+    /** The addresses of the hosts. The host that supplied the most recent group comes first. */
+    private final List<String> hosts = new ArrayList<>();
+
+    private final boolean needsCut;
+
+    private final long number;
+    private final List<String> warnings = new ArrayList<>();
+
+    /** Whether the catalogue was ever read without confirmation by a majority of the hosts. */
+    private boolean unconfirmed;
+
+    /**
+     * Prepares a backup by fetching the list of hosts and groups.
+     *
+     * @param number a random number that identifies this backup
+     */
+    public HostBackupDownloader(OperatorCalls calls, long number) throws IOException {
+        this.number = number;
+        this.calls = calls;
+        CatalogueReply reply = read();
+        catalogue = reply.catalogue();
+        needsCut = reply.needsCut();
+        hosts.addAll(addresses.values());
+    }
+
+    private CatalogueReply read() throws IOException {
+        Duration timeout = calls.timeout();
+        MembersReply found = await("finding a host", calls.run(timeout, calls::find));
+        addresses.clear();
+        addresses.put(idOf(found), found.address());
+        found.list().members().forEach(host -> addresses.putIfAbsent(host.id(), host.address()));
+        if (unconfirmed || !found.knowsLeader()) {
+            LocalCatalogueSurvey known = LocalCatalogueSurvey.ask(calls, found, addresses);
+            CatalogueState latest = known.latest();
+            if (latest != null && (unconfirmed || !known.majorityRuns())) {
+                return acceptUnconfirmed(latest);
+            }
+        }
+        try {
+            return readConfirmed(found);
+        } catch (IOException e) {
+            // Fall back to the hosts' local catalogues. The hosts may have just lost their leader, or be partitioned
+            // from each other.
+            LocalCatalogueSurvey known = LocalCatalogueSurvey.ask(calls, found, addresses);
+            CatalogueState latest = known.latest();
+            if (latest == null || (known.majorityRuns() && found.knowsLeader())) {
+                throw e;
+            }
+            return acceptUnconfirmed(latest);
+        }
+    }
+
+    private CatalogueReply acceptUnconfirmed(CatalogueState latest) {
+        unconfirmed = true;
+        return new CatalogueReply(latest, true);
+    }
+
+    /** Returns warnings about the backup that was written, one sentence per element. */
+    public List<String> warnings() {
+        return unconfirmed
+                ? Stream.concat(Stream.of(UNCONFIRMED), warnings.stream()).toList()
+                : List.of();
+    }
+
+    private CatalogueReply readConfirmed(MembersReply found) throws IOException {
+        Duration timeout = calls.timeout();
+        byte[] request = CatalogueReply.request(RetryingRequest.forwardedTimeout(timeout.toNanos()));
+        return await(
+                "reading the list of groups",
+                calls.run(
+                        timeout,
+                        () -> calls.callHost(found.clusterId(), found.address(), CallKind.CATALOGUE, request)
+                                .thenApply(RpcCalls.decoding(found.address(), CatalogueReply::decode))));
+    }
+
+    /**
+     * Returns the ID of the host that responded. Asks the host if its address is not in the member list, as happens
+     * when the client connects through a tunnel.
+     */
+    private long idOf(MembersReply found) throws IOException {
+        for (Member host : found.list().members()) {
+            if (host.address().equals(found.address())) {
+                return host.id();
+            }
+        }
+        return await("asking a host for its id", calls.hostStatus(found.address()))
+                .id();
+    }
+
+    private <T> T await(String step, CompletableFuture<T> answer) throws IOException {
+        try {
+            return SnapshotDownloadStream.await(answer);
+        } catch (IOException e) {
+            throw new IOException(
+                    e.getMessage() + " (" + step + ", for which "
+                            + calls.timeout().toMillis() + " ms are allowed)",
+                    e);
+        }
+    }
+
+    public void write(GroupSelection selection, OutputStream out) throws IOException {
+        try {
+            if (needsCut) {
+                new ConsistentBackup(new Remote(), catalogue, selection, number).write(out);
+            } else {
+                selection.headOf(catalogue).write(this::fetchGroup, out);
+            }
+        } catch (StorageException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        if (selection.covers(catalogue) && !unconfirmed) {
+            calls.recordBackup(hosts.get(0), out);
+        }
+    }
+
+    public void writeGroup(String group, OutputStream out) throws IOException {
+        try {
+            if (needsCut && catalogue.group(group) != null) {
+                new ConsistentBackup(new Remote(), catalogue, GroupSelection.of(List.of(group)), number)
+                        .writeGroup(out);
+            } else {
+                fetchGroup(group, out);
+            }
+        } catch (StorageException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private final class Remote implements ConsistentBackupHosts {
+        /**
+         * The result of the first contact with each host. It is cached, so that an unresponsive host costs only one
+         * timeout.
+         */
+        private final Map<Long, CompletableFuture<MembersReply>> greetings = new HashMap<>();
+
+        /** The addresses of the hosts whose version does not support {@link ConsistentBackupRequest}. */
+        private final Set<String> older = ConcurrentHashMap.newKeySet();
+
+        @Override
+        public CatalogueState readCatalogue() throws IOException {
+            return read().catalogue();
+        }
+
+        @Override
+        public @Nullable Consumer<String> doubts() {
+            return unconfirmed ? warnings::add : null;
+        }
+
+        @Override
+        public List<Long> ids() {
+            addresses.forEach((id, address) -> {
+                if (!greetings.containsKey(id)) {
+                    greetings.put(id, calls.ask(address));
+                }
+            });
+            return List.copyOf(addresses.keySet());
+        }
+
+        @Override
+        public CompletableFuture<byte[]> call(long host, ConsistentBackupRequest request) {
+            MembersReply greeted;
+            try {
+                greeted = SnapshotDownloadStream.await(Objects.requireNonNull(greetings.get(host)));
+            } catch (IOException e) {
+                // Skip an unresponsive host, since other hosts may have replicas of its groups.
+                return CompletableFuture.completedFuture(new byte[0]);
+            }
+            return call(greeted, request);
+        }
+
+        private CompletableFuture<byte[]> call(MembersReply host, ConsistentBackupRequest request) {
+            return calls.run(
+                    OperatorCalls.SNAPSHOT_TIMEOUT,
+                    () -> calls.callWhileAlive(host.clusterId(), host.address(), CallKind.GROUP_CUT, request.encode())
+                            .exceptionallyCompose(error -> {
+                                if (!RpcCalls.isUnknownKind(CallKind.GROUP_CUT, RpcCalls.text(error))) {
+                                    return CompletableFuture.failedFuture(error);
+                                }
+                                if (request.step() == ConsistentBackupRequest.Step.OPEN
+                                        || request.step() == ConsistentBackupRequest.Step.RENEW) {
+                                    older.add(host.address());
+                                }
+                                return CompletableFuture.completedFuture(new byte[0]);
+                            }));
+        }
+
+        @Override
+        public CompletableFuture<?> pause(long nanos) {
+            return calls.pause(nanos);
+        }
+
+        @Override
+        public HostBackupHeader.@Nullable GroupWriter older() {
+            return older.isEmpty() ? null : this::fetchFromOlder;
+        }
+
+        /**
+         * Downloads a group's backup from a host of an older version. Afterwards, checks that the host has not been
+         * upgraded in the meantime, because the group could then have started to produce effects.
+         */
+        private void fetchFromOlder(String group, OutputStream out) throws IOException {
+            fetchGroup(group, out);
+            String source = hosts.get(0);
+            older.remove(source);
+            SnapshotDownloadStream.await(call(
+                    SnapshotDownloadStream.await(calls.ask(source)),
+                    new ConsistentBackupRequest(ConsistentBackupRequest.Step.RENEW, number, "", 0)));
+            if (!older.contains(source)) {
+                throw new IOException(
+                        "the group \"" + group + "\" has started on a newer host during the backup: take it again");
+            }
+        }
+    }
+
+    /**
+     * Downloads a group's backup from the first host that responds and runs the group. A failed backup is not retried
+     * on another host, because taking the snapshot may be what crashed the replica.
+     */
+    private void fetchGroup(String group, OutputStream out) throws IOException {
+        GroupRow row = catalogue.group(group);
+        if (row == null) {
+            throw new IOException(
+                    "there is no group \"" + group + "\"; the name of a shard ends with its number, as in carts/0");
+        }
+        List<String> reasons = new ArrayList<>();
+        for (String address : List.copyOf(hosts)) {
+            MembersReply host;
+            try {
+                host = SnapshotDownloadStream.await(calls.ask(address));
+            } catch (IOException e) {
+                reasons.add(address + ": " + e.getMessage());
+                continue;
+            }
+            try {
+                if (BackupReceiver.receiveGroup(calls, host, group, row.traits().kind(), out)) {
+                    requireNoSuccessor(host, row);
+                    hosts.remove(address);
+                    hosts.add(0, address);
+                    return;
+                }
+            } catch (IOException e) {
+                throw new IOException(
+                        "the backup of group \"" + group + "\" failed: " + e.getMessage() + ". "
+                                + HostBackupHeader.LEAVE_OUT,
+                        e);
+            }
+            reasons.add(address + ": its replica does not run");
+        }
+        throw new IOException(Phrase.GROUP_DOWN.words() + " the group \"" + group + "\": " + String.join("; ", reasons)
+                + ". " + HostBackupHeader.LEAVE_OUT);
+    }
+
+    /**
+     * Fails if the group was deleted during the backup. The host may then have sent a new group with the same name,
+     * whose type may differ from the type recorded in the backup.
+     */
+    private void requireNoSuccessor(MembersReply host, GroupRow row) throws IOException {
+        byte[] request = GroupLocations.request(List.of(row.name()));
+        GroupLocations reply = SnapshotDownloadStream.await(calls.run(
+                calls.timeout(),
+                () -> calls.callHost(host.clusterId(), host.address(), CallKind.LOCATE, request)
+                        .thenApply(RpcCalls.decoding(host.address(), GroupLocations::decode))));
+        if (reply.found().stream().noneMatch(found -> found.row().id() == row.id())) {
+            throw new IOException("it was deleted meanwhile");
+        }
+    }
+}

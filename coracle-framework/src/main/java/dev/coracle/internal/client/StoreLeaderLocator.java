@@ -1,0 +1,38 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.route.LeaderLocator;
+import dev.coracle.internal.route.RequestDestination;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Locates the leader for a store's client. Delegates to one of two locators, depending on whether the cluster consists
+ * of standalone members or of hosts.
+ */
+record StoreLeaderLocator(ClusterBinding cluster, LeaderLocator members, LeaderLocator group) implements LeaderLocator {
+    /** The store's group on hosts. Its name, type and kind are all the same string. */
+    static final ExpectedGroup GROUP =
+            new ExpectedGroup(ClusterKinds.STORE, ClusterKinds.STORE, ClusterKinds.STORE, "", 0);
+
+    private boolean isHosted() {
+        return cluster.kind().equals(ClusterKinds.HOST);
+    }
+
+    @Override
+    public @Nullable RequestDestination locate(RetryingRequest<?> attempt, long nowNanos) {
+        if (!isHosted()) {
+            RequestDestination leader = members.locate(attempt, nowNanos);
+            // Check the cluster's kind again, because it may have become known together with this leader.
+            if (leader == null || !isHosted()) {
+                return leader;
+            }
+        }
+        return group.locate(attempt, nowNanos);
+    }
+
+    @Override
+    public boolean knowsLeader(long expected) {
+        return (isHosted() ? group : members).knowsLeader(expected);
+    }
+}

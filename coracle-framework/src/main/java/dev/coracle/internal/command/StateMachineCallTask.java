@@ -1,0 +1,71 @@
+package dev.coracle.internal.command;
+
+import dev.coracle.Codec;
+import dev.coracle.effects.DecidingStateMachine.Mode;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.node.Reply;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A task that calls the leader's {@code DecidingStateMachine}.
+ *
+ * @param receiver handles the call on the leader; null in a client, or if the state machine accepts no calls
+ */
+public record StateMachineCallTask<R extends @Nullable Object>(
+        byte[] request, Mode mode, Codec<R> results, StateMachineCallTask.@Nullable Receiver<R> receiver)
+        implements StateMachineTask<R> {
+    /** Handles calls to the state machine on the leader. */
+    public interface Receiver<R extends @Nullable Object> {
+        void submit(StateMachineCallTask<R> call, long deadlineNanos, Reply<R> reply);
+    }
+
+    @Override
+    public CallKind kind() {
+        return mode == Mode.ADMINISTRATION ? CallKind.ADMINISTER_MACHINE : CallKind.CALL_MACHINE;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return mode == Mode.REPEATABLE;
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return isIdempotent();
+    }
+
+    @Override
+    public boolean isRepeatedAsQuery() {
+        return isIdempotent();
+    }
+
+    @Override
+    public boolean isSlowAt(MemberList member) {
+        return isIdempotent() && member.slowQuery() == MemberList.fingerprint(request);
+    }
+
+    @Override
+    public boolean isBundled() {
+        return mode != Mode.ADMINISTRATION;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.rest(request);
+    }
+
+    @Override
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
+        if (receiver == null) {
+            reply.failed(
+                    ReplyCallbacks.refused(
+                            "the group takes no calls, since its machine is no DecidingStateMachine; propose a command instead"));
+        } else {
+            receiver.submit(this, deadlineNanos, reply);
+        }
+    }
+}

@@ -1,0 +1,202 @@
+package dev.coracle.internal.directory;
+
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.checkpoint.CheckpointDirectories;
+import dev.coracle.internal.checkpoint.WorkingDirectory;
+import dev.coracle.node.Directories;
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
+import dev.coracle.wal.shared.HostLayout;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The subdirectories of a data directory. Each may be a symbolic link or a mount point, so they are listed, emptied and set aside
+ * through {@link Directories}. The caller holds the directory's lock.
+ */
+final class DataSubdirectories {
+    private static final String TEMPORARY_SUFFIX = ".tmp";
+
+    /** The infix between the name of a file that was set aside and the ID of its former member. */
+    private static final String LEFT = ".left-";
+
+    /** The suffix of the file next to a log that records how much of the log is durable. */
+    private static final String SYNCED_SUFFIX = ".synced";
+
+    static final String WAL = "wal";
+
+    /** The subdirectory for a custom log store, whose files must not mix with those of the WAL. */
+    static final String OTHER_LOG = "log";
+
+    static final String SNAPSHOTS = "snap";
+
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private final Disk disk;
+    private final Path path;
+    private final String logName;
+    private final boolean isHost;
+
+    DataSubdirectories(Disk disk, Path path, String logName, boolean isHost) {
+        this.disk = disk;
+        this.path = path;
+        this.logName = logName;
+        this.isHost = isHost;
+    }
+
+    /**
+     * Refuses a subdirectory that is a dangling link, which would otherwise look empty. Also warns about files that are
+     * links.
+     */
+    void checkLinks() throws StorageException {
+        try {
+            for (String name : List.of(logName, SNAPSHOTS, CheckpointDirectories.NAME)) {
+                disk.realPath(path.resolve(name));
+            }
+            for (String name :
+                    List.of(ClusterFile.NAME, CodecSchemaFile.NAME, StartHistory.NAME, logName + SYNCED_SUFFIX)) {
+                Path file = path.resolve(name);
+                if (disk.exists(disk.realPath(file)) && disk.attributes(file).kind() == Disk.Attributes.Kind.OTHER) {
+                    LOG.warn("{} is a link, which the member may replace by a file: link only directories", file);
+                }
+            }
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("use", path, e);
+        }
+    }
+
+    long usableBytes() {
+        try {
+            long least = disk.usableSpace(path);
+            for (String name : withHostParts(logName, SNAPSHOTS, CheckpointDirectories.NAME, WorkingDirectory.NAME)) {
+                if (disk.exists(path.resolve(name))) {
+                    least = Math.min(least, disk.usableSpace(path.resolve(name)));
+                }
+            }
+            return least;
+        } catch (IOException e) {
+            return -1;
+        }
+    }
+
+    boolean holdsFormerMember() throws StorageException {
+        try {
+            return disk.list(path).stream().anyMatch(name -> name.startsWith(ClusterFile.NAME + LEFT));
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("list", path, e);
+        }
+    }
+
+    boolean holdsSnapshot() throws StorageException {
+        try {
+            return Directories.contents(disk, path.resolve(SNAPSHOTS)).stream()
+                    .anyMatch(name -> name.endsWith(".snap"));
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("list", path.resolve(SNAPSHOTS), e);
+        }
+    }
+
+    /**
+     * Returns whether there is a log. For a host, checks the journal, because the log's other subdirectories remain
+     * even if the journal is gone.
+     */
+    boolean holdsLog() throws StorageException {
+        return holdsFiles(isHost ? new HostLayout(path).journal() : path.resolve(logName));
+    }
+
+    boolean holdsAnyLog() throws StorageException {
+        for (String name : withHostParts(WAL, OTHER_LOG)) {
+            if (holdsFiles(path.resolve(name))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    boolean holdsFiles(Path directory) throws StorageException {
+        try {
+            return Directories.contents(disk, directory).stream().anyMatch(name -> !name.endsWith(TEMPORARY_SUFFIX));
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("list", directory, e);
+        }
+    }
+
+    /** Deletes what an unfinished restore has written. */
+    void deleteLogsAndSnapshots() throws StorageException {
+        try {
+            for (String name : withHostParts(WAL, OTHER_LOG, SNAPSHOTS)) {
+                if (disk.exists(path.resolve(name))) {
+                    Directories.deleteContents(disk, path.resolve(name));
+                    disk.syncDirectory(path.resolve(name));
+                }
+                if (disk.exists(path.resolve(name + SYNCED_SUFFIX))) {
+                    disk.delete(path.resolve(name + SYNCED_SUFFIX));
+                }
+            }
+            disk.syncDirectory(path);
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("delete an unfinished restore in", path, e);
+        }
+    }
+
+    void setAside(long id) throws StorageException {
+        String suffix = LEFT + Long.toUnsignedString(id);
+        List<String> files = List.of(StartHistory.NAME, ClusterFile.NAME);
+        for (String name : withHostParts(
+                WAL, OTHER_LOG, SNAPSHOTS, CheckpointDirectories.NAME, StartHistory.NAME, ClusterFile.NAME)) {
+            Path from = path.resolve(name);
+            try {
+                if (disk.exists(from)) {
+                    Path to = freeName(name + suffix);
+                    if (files.contains(name)) {
+                        disk.rename(from, to);
+                    } else {
+                        List<Path> targets = linkTargets();
+                        Directories.setAside(disk, from, to, suffix);
+                        // Recreate link targets. Another subdirectory may link into this one, in which case its target
+                        // has just been moved.
+                        for (Path target : targets) {
+                            disk.createDurably(target);
+                        }
+                    }
+                }
+                disk.syncDirectory(path);
+            } catch (IOException e) {
+                throw ClusterFile.ioFailure("rename", from, e);
+            }
+        }
+    }
+
+    /** Returns the targets of those subdirectories that are symbolic links. */
+    private List<Path> linkTargets() throws IOException {
+        List<Path> targets = new ArrayList<>();
+        for (String name :
+                withHostParts(WAL, OTHER_LOG, SNAPSHOTS, CheckpointDirectories.NAME, WorkingDirectory.NAME)) {
+            Path part = path.resolve(name);
+            if (disk.exists(part) && disk.attributes(part).kind() == Disk.Attributes.Kind.OTHER) {
+                targets.add(disk.realPath(part));
+            }
+        }
+        return targets;
+    }
+
+    /** Finds an unused file name, since some clusters reuse node IDs. */
+    private Path freeName(String name) throws IOException {
+        Path free = path.resolve(name);
+        for (int number = 2; disk.exists(free); number++) {
+            free = path.resolve(name + "-" + number);
+        }
+        return free;
+    }
+
+    /** Returns the given names, preceded by the host-only subdirectories if this is a host's directory. */
+    private List<String> withHostParts(String... names) {
+        return Stream.concat(isHost ? Stream.of(HostLayout.GROUPS) : Stream.empty(), Stream.of(names))
+                .toList();
+    }
+}

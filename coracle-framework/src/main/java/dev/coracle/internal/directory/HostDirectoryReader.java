@@ -1,0 +1,195 @@
+package dev.coracle.internal.directory;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.EntryEnvelope;
+import dev.coracle.internal.state.NativeLogFormat;
+import dev.coracle.internal.state.SnapshotHeader;
+import dev.coracle.node.Disk;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
+import dev.coracle.wal.FileSnapshotStore;
+import dev.coracle.wal.shared.HostContents;
+import dev.coracle.wal.shared.HostLayout;
+import dev.coracle.wal.shared.HostStorage;
+import dev.coracle.wal.shared.LogContents;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * A read-only view of a host's groups as stored in its data directory, with the catalogue as of the stored commit
+ * index.
+ */
+public final class HostDirectoryReader {
+    private final Path directory;
+    private final ClusterFile file;
+    private final HostContents contents;
+    private final LogContents root;
+    private final GroupCatalogue catalogue = new GroupCatalogue();
+    private CompatibilityVersion required;
+
+    private HostDirectoryReader(Path directory, ClusterFile file, HostContents contents) throws StorageException {
+        this.directory = directory;
+        this.file = file;
+        this.contents = contents;
+        this.root = contents.log(HostStorage.ROOT);
+        this.required = file.floor();
+    }
+
+    /**
+     * Reads the host's shared log, and replays the root group.
+     *
+     * @throws StorageException if the shared log or the root group is corrupt, or the cluster file is missing
+     */
+    public static HostDirectoryReader read(Disk disk, Path directory) throws StorageException {
+        ClusterFile file = ClusterFile.read(disk, directory);
+        if (file == null) {
+            throw new StorageException(directory + " holds no host: there is no file " + ClusterFile.NAME);
+        }
+        HostDirectoryReader host = new HostDirectoryReader(directory, file, HostContents.read(disk, directory));
+        try {
+            host.replay(disk);
+        } catch (IOException e) {
+            throw ClusterFile.ioFailure("read the root group in", directory, e);
+        }
+        return host;
+    }
+
+    private void replay(Disk disk) throws StorageException, IOException {
+        if (root.snapshot().index() > 0) {
+            SnapshotStore snapshots = FileSnapshotStore.forReading(disk, root.snapshots(), 0);
+            try (SnapshotStore.Source source = snapshots.open(0, root.snapshot().id())) {
+                InputStream data = source.data();
+                required = required.max(SnapshotHeader.read(data).table().required());
+                catalogue.restore(data);
+            }
+        }
+        ConfigurationReplayer members = new ConfigurationReplayer(
+                root.snapshot(), ConfState.EMPTY, NativeLogFormat.INSTANCE.changes(), warning -> {});
+        catalogue.follow(members.state());
+        root.entries().read(root.snapshot().index() + 1, root.lastIndex(), entry -> {
+            boolean committed = entry.index() <= root.hardState().commit();
+            if (entry.type() == EntryType.NORMAL) {
+                required = required.max(EntryEnvelope.RequireVersion.in(entry.data()));
+                if (committed) {
+                    apply(entry);
+                }
+            } else if (committed) {
+                members.apply(entry);
+                catalogue.follow(members.state());
+            }
+        });
+    }
+
+    private void apply(Entry entry) throws IOException {
+        byte[] data = entry.data();
+        try {
+            if (data != null
+                    && data.length > 0
+                    && EntryEnvelope.decode(data) instanceof EntryEnvelope.Command command) {
+                catalogue.apply(CatalogueCommand.CODEC.decode(command.payload()));
+            }
+        } catch (MalformedException | IllegalArgumentException e) {
+            throw new IOException("entry " + entry.index() + " is unknown: " + e.getMessage(), e);
+        }
+    }
+
+    public ClusterFile file() {
+        return file;
+    }
+
+    /** Returns remarks about the files, such as a torn write at the end of the log. */
+    public List<String> notes() {
+        return contents.notes();
+    }
+
+    public LogContents root() {
+        return root;
+    }
+
+    public CatalogueState catalogue() {
+        return catalogue.state();
+    }
+
+    /**
+     * Returns the version that the hosts require, including requirements in entries that are not known to be committed.
+     */
+    public CompatibilityVersion required() {
+        return required;
+    }
+
+    /** Returns the names of the groups that have a replica on this host, in order of creation. */
+    public List<String> groups() {
+        return catalogue().groupsOn(file.id()).stream()
+                .sorted(Comparator.comparingLong(GroupRow::id))
+                .map(GroupRow::name)
+                .toList();
+    }
+
+    /** Returns the catalogue row of one of the {@link #groups}. */
+    public GroupRow row(String group) {
+        GroupRow row = catalogue().group(group);
+        if (row == null) {
+            throw new IllegalArgumentException(noSuchGroup(group));
+        }
+        return row;
+    }
+
+    /** Returns this host's replica of one of the {@link #groups}. */
+    public ReplicaRow replica(String group) {
+        ReplicaRow replica = row(group).replicaOn(file.id());
+        if (replica == null) {
+            throw new IllegalArgumentException(noSuchGroup(group));
+        }
+        return replica;
+    }
+
+    public Path directoryOf(String group) {
+        return new HostLayout(directory).group(replica(group).key());
+    }
+
+    /**
+     * Returns the log of one of the {@link #groups}.
+     *
+     * @throws StorageException if the log's files are missing or corrupt
+     */
+    public LogContents log(String group) throws StorageException {
+        try {
+            return contents.log(replica(group).key());
+        } catch (StorageException e) {
+            throw new StorageException("group \"" + group + "\": " + e.getMessage(), e);
+        }
+    }
+
+    /** Returns a one-line summary of one of the {@link #groups}. */
+    public String describe(String group) {
+        String text = "type " + row(group).traits().type() + ", in " + directory.relativize(directoryOf(group));
+        try {
+            LogContents log = contents.log(replica(group).key());
+            return text + ", term " + log.hardState().term() + ", snapshot "
+                    + log.snapshot().index() + ", commit " + log.hardState().commit() + ", last index "
+                    + log.lastIndex();
+        } catch (StorageException e) {
+            return text + ", damaged: " + e.getMessage();
+        }
+    }
+
+    /** Returns the error message for a name that is not among the {@link #groups}. */
+    public String noSuchGroup(String group) {
+        int shards = catalogue().shards().getOrDefault(group, 0);
+        return MemberIds.nameOf(file.id()) + " in " + directory + " has no replica of a group \"" + group + "\""
+                + (shards == 0 ? "" : "; name one of its shards, " + group + "/0 to " + group + "/" + (shards - 1));
+    }
+}

@@ -1,0 +1,56 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.internal.local.GroupAddressBook;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/**
+ * Chooses the peers with which a member compares its wall clock, usually the members of its group. Fewer than three
+ * voters cannot outvote a wrong clock, and every restored group starts with fewer. Such a group asks other hosts
+ * instead, if there are enough.
+ */
+public record ClockComparisonPeers(Supplier<List<Member>> members, Caller caller, Optional<Hosts> hosts) {
+    private static final int MIN_VOTERS = 3;
+    private static final int MAX_OTHER_HOSTS = 4;
+
+    /** The addresses of the hosts of a hosted group, and the caller that reaches them. */
+    public record Hosts(GroupAddressBook contacts, Caller caller) {}
+
+    /**
+     * The peers for one comparison of clocks.
+     *
+     * @param addresses the addresses of all peers that are asked, by ID
+     * @param voters the peers whose responses count
+     * @param areHosts whether the peers are hosts outside the group; the group must then also work if they do not
+     *     respond
+     */
+    record Choice(Map<Long, String> addresses, List<Long> voters, Caller caller, boolean areHosts) {}
+
+    Choice choose(long ownId) {
+        List<Member> all = members.get();
+        List<Long> voters = all.stream()
+                .filter(member -> member.role() != Member.Role.LEARNER)
+                .map(Member::id)
+                .toList();
+        if (voters.size() < MIN_VOTERS && hosts.isPresent()) {
+            GroupAddressBook contacts = hosts.get().contacts();
+            Map<Long, String> chosen = new TreeMap<>(Map.of(ownId, contacts.ownAddress()));
+            contacts.recorded().entrySet().stream()
+                    .filter(host -> !host.getValue().equals(contacts.ownAddress()))
+                    .limit(MAX_OTHER_HOSTS)
+                    .forEach(host -> chosen.put(host.getKey(), host.getValue()));
+            if (chosen.size() >= MIN_VOTERS) {
+                return new Choice(
+                        chosen, List.copyOf(chosen.keySet()), hosts.get().caller(), true);
+            }
+        }
+        Map<Long, String> addresses = new TreeMap<>();
+        all.forEach(member -> addresses.put(member.id(), member.address()));
+        return new Choice(addresses, voters, caller, false);
+    }
+}

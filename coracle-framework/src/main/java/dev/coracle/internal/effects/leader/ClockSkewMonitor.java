@@ -1,0 +1,246 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.raft.RawNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares this member's wall clock with those of the other members, and passes the result to the {@link EntryTimestampClock}.
+ * Followers also compare once per leader, so that they can break a later tie. Confined to the timer thread, except for
+ * {@link #answer} and {@link #warnings}.
+ */
+public final class ClockSkewMonitor {
+    private static final long WARNING_MILLIS = 1_000;
+
+    /**
+     * The interval between comparisons on a follower whose clock is unconfirmed, and on a leader whose status is being
+     * monitored.
+     */
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** One round of requests for the members' times. */
+    private static final class Round {
+        final EntryTimestampClock.Basis basis;
+        final Map<Long, ClockComparison.Answer> answers = new TreeMap<>();
+        boolean decided;
+
+        Round(EntryTimestampClock.Basis basis) {
+            this.basis = basis;
+        }
+    }
+
+    private final EntryTimestampClock clock;
+    private final RaftNodeHolder node;
+    private final MemberTiming timing;
+    private final ClockComparisonPeers peers;
+    private final RequestTimer timer;
+    private final ClockSkewHandover handover;
+    private final Runnable onChecked;
+
+    /**
+     * The minimum amount by which each member's clock is ahead, or behind if negative. Contains only differences that
+     * warrant a warning.
+     */
+    private final Map<Long, Long> differences = new ConcurrentSkipListMap<>();
+
+    private @Nullable Round latest;
+    private volatile ClockComparison vote = new ClockComparison(false, 0, List.of());
+
+    /** The basis of the last round in which a majority agreed with this member's clock. */
+    private volatile EntryTimestampClock.@Nullable Basis confirmed;
+
+    private volatile boolean statusIsWanted;
+
+    public ClockSkewMonitor(
+            EffectProposer proposals,
+            ClockComparisonPeers peers,
+            RequestTimer timer,
+            ClockSkewHandover handover,
+            Runnable onChecked) {
+        this.clock = proposals.clock();
+        this.node = proposals.node();
+        this.timing = proposals.timing();
+        this.peers = peers;
+        this.timer = timer;
+        this.handover = handover;
+        this.onChecked = onChecked;
+    }
+
+    /** Returns the response to {@link CallKind#TIME}. */
+    public byte[] answer() {
+        long nowMillis = timing.clock().timeMillis();
+        return new ByteWriter().int64(nowMillis).bool(wasConfirmed(nowMillis)).toByteArray();
+    }
+
+    private boolean wasConfirmed(long nowMillis) {
+        EntryTimestampClock.Basis basis = confirmed;
+        return basis != null && Math.abs(nowMillis - clock.calendarMillisBy(basis)) <= ClockComparison.FAR_MILLIS;
+    }
+
+    public List<String> warnings() {
+        statusIsWanted = true;
+        ClockComparison last = vote;
+        if (last.isOutvoted()) {
+            return List.of("its clock is " + describe(-last.correctionMillis())
+                    + " the majority's; until it is synchronized, this member avoids leading and uses their time");
+        }
+        return node.leader() != node.id()
+                ? List.of()
+                : differences.entrySet().stream()
+                        .map(member -> "the clock of " + MemberIds.nameOf(member.getKey()) + " is "
+                                + describe(member.getValue())
+                                + " the leader's; synchronize them, or timers and keys will be early or late")
+                        .toList();
+    }
+
+    static String describe(long aheadMillis) {
+        return Math.abs(aheadMillis) / 1000 + " s " + (aheadMillis > 0 ? "ahead of" : "behind");
+    }
+
+    /** Starts a round of comparisons, unless one is in progress or there is no leader. */
+    public void begin() {
+        EntryTimestampClock.Basis basis = clock.basis();
+        if (basis.lead().leader() == RawNode.NONE || (latest != null && !latest.decided && clock.holds(latest.basis))) {
+            return;
+        }
+        if (latest == null) {
+            later(this::poll, timing.electionNanos());
+        }
+        Round round = new Round(basis);
+        latest = round;
+        statusIsWanted = false;
+        round.answers.put(
+                node.id(), new ClockComparison.Answer(node.id(), 0, wasConfirmed(clock.calendarMillisBy(basis))));
+        later(() -> askMissing(round, timing.tickNanos()), 0);
+    }
+
+    private void poll() {
+        EntryTimestampClock.Basis basis = Objects.requireNonNull(latest).basis;
+        if (!clock.holds(basis) || timing.nanoTime() - basis.nanos() >= pauseNanos(latest)) {
+            begin();
+        }
+        handover.advance(vote);
+        later(this::poll, timing.electionNanos());
+    }
+
+    private long pauseNanos(Round last) {
+        if (node.leader() != node.id()) {
+            return vote.confirmed() ? Long.MAX_VALUE : PAUSE_NANOS;
+        }
+        if (!vote.confirmed()) {
+            return last.answers.size() > 1 ? 0 : PAUSE_NANOS;
+        }
+        return statusIsWanted ? PAUSE_NANOS : EntryTimestampClock.MAX_AGE_NANOS / 2;
+    }
+
+    private void askMissing(Round round, long delayNanos) {
+        if (round.decided || !round.equals(latest)) {
+            return;
+        }
+        if (!clock.holds(round.basis)) {
+            round.decided = true;
+            begin();
+            return;
+        }
+        ClockComparisonPeers.Choice asked = peers.choose(node.id());
+        differences.keySet().retainAll(asked.addresses().keySet());
+        asked.addresses().forEach((id, address) -> {
+            if (!round.answers.containsKey(id)) {
+                ask(round, asked.caller(), id, address);
+            }
+        });
+        later(() -> askMissing(round, Math.min(2 * delayNanos, timing.electionNanos())), delayNanos);
+        count(round);
+    }
+
+    private void ask(Round round, Caller caller, long id, String address) {
+        long sentMillis = clock.calendarMillisBy(round.basis);
+        Duration timeout = GroupAddressBook.TIMEOUT.plusNanos(timing.electionNanos());
+        var unused = RpcCalls.send(caller, 0, address, CallKind.TIME, new byte[0], timeout)
+                .thenApply(RpcCalls.decoding(address, reply -> read(round, id, sentMillis, reply)))
+                .whenComplete((answer, failure) -> later(() -> onAnswer(round, id, answer), 0));
+    }
+
+    private ClockComparison.Answer read(Round round, long id, long sentMillis, byte[] reply) throws MalformedException {
+        ByteReader in = new ByteReader(reply);
+        long theirs = in.int64("time");
+        // Members of level 7 send only the time.
+        boolean confirmedThere = reply.length > Long.BYTES && in.bool("confirmed");
+        // Use the smallest possible difference, since the member read its clock at an unknown time between the request
+        // and the response.
+        long aheadMillis = Math.min(0, theirs - sentMillis) + Math.max(0, theirs - clock.calendarMillisBy(round.basis));
+        return new ClockComparison.Answer(id, aheadMillis, confirmedThere || wasConfirmed(theirs));
+    }
+
+    private void onAnswer(Round round, long id, ClockComparison.@Nullable Answer answer) {
+        if (!round.equals(latest)) {
+            return;
+        }
+        if (answer != null && Math.abs(answer.aheadMillis()) > WARNING_MILLIS) {
+            differences.put(id, answer.aheadMillis());
+        } else {
+            differences.remove(id);
+        }
+        if (answer != null && !round.decided) {
+            round.answers.put(id, answer);
+            count(round);
+        }
+    }
+
+    /**
+     * Evaluates the responses of a round. Unresponsive voters are awaited for one election timeout. A clock that was
+     * never confirmed always waits for a majority of its group.
+     */
+    private void count(Round round) {
+        ClockComparisonPeers.Choice asked = peers.choose(node.id());
+        List<Long> voters = asked.voters();
+        List<ClockComparison.Answer> answers = round.answers.values().stream()
+                .filter(answer -> voters.contains(answer.id()))
+                .toList();
+        ClockComparison result = ClockComparison.of(answers, voters.size());
+        boolean unchanged = wasConfirmed(clock.calendarMillisBy(round.basis));
+        boolean overdue = timing.nanoTime() - round.basis.nanos() >= timing.electionNanos();
+        if (result.confirmed()
+                || answers.size() == voters.size()
+                || (overdue && (unchanged || asked.areHosts() || answers.size() > voters.size() / 2))) {
+            round.decided = true;
+            vote = asked.areHosts()
+                    ? new ClockComparison(result.confirmed(), result.correctionMillis(), List.of())
+                    : result;
+            if (result.confirmed()) {
+                confirmed = round.basis;
+            } else if (result.isOutvoted() && unchanged) {
+                confirmed = null;
+            }
+            clock.onChecked(round.basis, result.correctionMillis());
+            onChecked.run();
+        }
+    }
+
+    private void later(Runnable task, long delayNanos) {
+        timer.schedule(
+                () -> {
+                    if (!node.hasStopped()) {
+                        task.run();
+                    }
+                },
+                delayNanos);
+    }
+}

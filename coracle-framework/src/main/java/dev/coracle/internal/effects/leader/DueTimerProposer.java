@@ -1,0 +1,129 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.PendingEffect;
+import dev.coracle.node.Reply;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** Logs an entry for each timer that is due. Confined to the leader's worker. */
+public final class DueTimerProposer {
+    private static final int MAX_IN_FLIGHT = 512;
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /**
+     * The longest timer name that a {@code FireTimer} entry carries. A longer name might not fit into an entry, so that
+     * timer is fired by a nameless {@code Fire} entry.
+     */
+    private static final int MAX_NAME_BYTES = 1024;
+
+    private final EffectState state;
+    private final DeletionFence closure;
+    private final EffectMemoryLimits limits;
+    private final ProposalThrottle pacer;
+    private final EffectProposer proposals;
+    private final EffectThread worker;
+
+    private final WakeUpScheduler alarm;
+
+    private boolean firing;
+
+    /**
+     * The maximum number of timers to fire in one batch. It decreases when timers schedule earlier timers, which
+     * invalidates the rest of the batch.
+     */
+    private int batchLimit = MAX_IN_FLIGHT;
+
+    public DueTimerProposer(
+            EffectState state,
+            DeletionFence closure,
+            EffectMemoryLimits limits,
+            ProposalThrottle pacer,
+            EffectProposer proposals,
+            EffectThread worker) {
+        this.state = state;
+        this.closure = closure;
+        this.limits = limits;
+        this.pacer = pacer;
+        this.proposals = proposals;
+        this.worker = worker;
+        alarm = new WakeUpScheduler(proposals.timing(), worker);
+    }
+
+    /**
+     * Fires the timers that are due, or schedules a wake-up for the next one.
+     *
+     * @param again requests another call of this method
+     */
+    void advance(Runnable again) {
+        long firstMillis = firing || state.origin().isHeldCopy()
+                ? Long.MAX_VALUE
+                : state.counts().firstTimerMillis();
+        if (firstMillis == Long.MAX_VALUE) {
+            return;
+        }
+        long nowMillis = proposals.nowMillis();
+        if (firstMillis > nowMillis) {
+            alarm.ringAt(firstMillis, nowMillis, again);
+        } else if (limits.backlog.isFull() || closure.isComplete()) {
+            // Poll, because a full backlog or a deletion fence may end without any change in this group.
+            alarm.ringIn(proposals.timing().electionNanos(), again);
+        } else {
+            long knownIndex = state.recordedIndex();
+            List<PendingEffect> due =
+                    state.dueTimers(nowMillis, (int) Math.max(1, Math.min(batchLimit, pacer.window())));
+            if (!due.isEmpty()) {
+                fire(
+                        due.stream()
+                                .map(timer -> entryFor(timer, due.get(0), knownIndex))
+                                .toList(),
+                        again);
+            }
+        }
+    }
+
+    private EffectEntry entryFor(PendingEffect timer, PendingEffect first, long knownIndex) {
+        return state.isRecording() && timer.name().length() <= MAX_NAME_BYTES
+                ? new EffectEntry.FireTimer(
+                        timer.name(), timer.id().index(), timer.timeMillis(), first.timeMillis(), knownIndex)
+                : new EffectEntry.Fire();
+    }
+
+    private void fire(List<EffectEntry> entries, Runnable again) {
+        firing = true;
+        AtomicInteger open = new AtomicInteger(entries.size());
+        AtomicInteger fired = new AtomicInteger();
+        AtomicBoolean failed = new AtomicBoolean();
+        Runnable countDown = () -> {
+            if (open.decrementAndGet() == 0) {
+                worker.schedule(
+                        () -> {
+                            firing = false;
+                            batchLimit = Math.min(
+                                    MAX_IN_FLIGHT, 1 + 2 * (fired.get() < entries.size() ? fired.get() : batchLimit));
+                            again.run();
+                        },
+                        failed.get() ? RETRY_NANOS : 0);
+            }
+        };
+        Reply<@Nullable Object> reply = ReplyCallbacks.<@Nullable Object>of(
+                hasFired -> {
+                    fired.addAndGet(Objects.equals(hasFired, true) ? 1 : 0);
+                    countDown.run();
+                },
+                failure -> {
+                    failed.set(true);
+                    countDown.run();
+                });
+        long deadlineNanos = proposals.timing().requestDeadlineNanos();
+        for (EffectEntry entry : entries) {
+            pacer.submit(deadlineNanos, reply, turn -> proposals.propose(entry, deadlineNanos, turn));
+        }
+    }
+}

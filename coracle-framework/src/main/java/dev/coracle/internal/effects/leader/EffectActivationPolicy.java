@@ -1,0 +1,172 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.effects.state.EffectEntryApplier;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.version.GroupVersions;
+import dev.coracle.internal.version.VersionGate;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a group enables effects by logging its {@code Begin} entry, and which requests must wait for that entry.
+ * Thread-safe.
+ */
+public final class EffectActivationPolicy {
+    private final EffectState state;
+    private final BooleanSupplier hasHistory;
+    private final GroupVersions versions;
+    private final VersionGate gate;
+    private final MemberTiming timing;
+    private final RequiredVersionLogger logVersion;
+    private final int since;
+
+    /** Gives an identity to a group that only receives messages, or to a copy that was restored under a new name. */
+    private final EffectActivationProposer identity;
+
+    /** Enables the effects of commands; null unless the state machine is an {@code ActiveStateMachine}. */
+    private final @Nullable EffectActivationProposer effects;
+
+    /**
+     * True once a command has waited unsuccessfully for all members to have the version that enables effects. Later
+     * commands do not wait.
+     */
+    private volatile boolean refused;
+
+    public EffectActivationPolicy(
+            EffectEntryApplier<?, ?> rules,
+            MemberConfiguration<?, ?, ?> settings,
+            GroupIdentity member,
+            EffectProposer proposals,
+            RequestTimer timer,
+            VersionGate gate,
+            GroupVersions versions,
+            RequiredVersionLogger logVersion) {
+        this.logVersion = logVersion;
+        this.state = rules.state();
+        this.hasHistory = rules::hasHistory;
+        this.versions = versions;
+        this.gate = gate;
+        this.timing = proposals.timing();
+        since = settings.effectsSince;
+        CompatibilityVersion needed = new CompatibilityVersion(CompatibilityVersion.EFFECTS.level(), false, since);
+        // A new application need not wait for a member that is down, because all of its members support the format
+        // level.
+        EffectActivationProposer.VersionCheck check = since == 0
+                ? (deadline, reply, next) -> versions.unlessAnyIsOlder(needed, deadline, reply, next)
+                : (deadline, reply, next) -> gate.pass(needed, deadline, reply, next);
+        EffectActivationProposer.VersionCheck raising =
+                (deadline, reply, next) -> check.pass(deadline, reply, () -> logVersion.raiseIfNew(next));
+        effects = settings.hasEffects()
+                ? new EffectActivationProposer(state, proposals, timer, raising, member, settings.group, true)
+                : null;
+        identity = new EffectActivationProposer(
+                state,
+                proposals,
+                timer,
+                (deadline, reply, next) -> gate.pass(CompatibilityVersion.EFFECTS, deadline, reply, next),
+                member,
+                settings.group,
+                false);
+    }
+
+    /** Returns whether the group uses or may use effects, so that its leader may have work to do. */
+    boolean isRelevant() {
+        return effects != null || state.isUsed();
+    }
+
+    boolean hasIdentity() {
+        return identity.isApplied();
+    }
+
+    /** Runs {@code next} as soon as a command that needs the given version may be logged. */
+    void beforeCommand(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        beforeEffects(needed, deadlineNanos, reply, () -> logVersion.await(needed, deadlineNanos, reply, next));
+    }
+
+    /**
+     * Runs {@code next} as soon as a command may be logged in a group that has neither effects nor idempotency keys.
+     */
+    void beforePlainCommand(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        logVersion.await(needed, deadlineNanos, reply, next);
+    }
+
+    /**
+     * Runs {@code next} when an operator's entry may be logged. A restored copy first gets its identity, so that the
+     * entry that holds its effects cannot follow the operator's release.
+     */
+    void beforeOperator(long deadlineNanos, Reply<?> reply, Runnable next) {
+        identity.await(deadlineNanos, reply, () -> logVersion.await(deadlineNanos, reply, next));
+    }
+
+    private void beforeEffects(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        if (effects == null && state.origin().hasBegun()) {
+            identity.await(deadlineNanos, reply, next);
+        } else if (effects == null) {
+            next.run();
+        } else if (state.origin().active()
+                || needed.application() >= since
+                || versions.required().application() >= since) {
+            effects.await(deadlineNanos, reply, next);
+        } else if (!refused && !hasHistory.getAsBoolean()) {
+            // Try to enable effects first, so that a new cluster of an already upgraded application does not drop the
+            // effects of its first commands.
+            effects.await(
+                    deadlineNanos, ReplyCallbacks.of(none -> {}, failure -> goOnIfRefused(failure, reply, next)), next);
+        } else {
+            next.run();
+        }
+    }
+
+    private void goOnIfRefused(Failure failure, Reply<?> reply, Runnable next) {
+        if (failure.kind() == Failure.Kind.REFUSED_TRANSFER) {
+            refused = true;
+            next.run();
+        } else {
+            reply.failed(failure);
+        }
+    }
+
+    /**
+     * Runs {@code next} as soon as incoming messages may be logged, which also requires the group to have an identity.
+     */
+    void beforeMessages(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        gate.pass(
+                needed,
+                deadlineNanos,
+                reply,
+                () -> beforeCommand(needed, deadlineNanos, reply, () -> identity.await(deadlineNanos, reply, next)));
+    }
+
+    /** Returns whether {@link #advance} has nothing left to do. */
+    boolean isComplete() {
+        boolean begun = effects == null ? !state.origin().hasBegun() || identity.isApplied() : effects.isApplied();
+        return begun && (!state.origin().hasBegun() || versions.required().covers(CompatibilityVersion.EFFECTS));
+    }
+
+    /**
+     * Makes one attempt to enable effects without waiting for a request. On hosts, the last step prevents older hosts
+     * from joining.
+     */
+    void advance(Reply<VoidResult> reply) {
+        long deadlineNanos = timing.requestDeadlineNanos();
+        Runnable done = () -> reply.done(VoidResult.DONE);
+        if (state.origin().hasBegun() && !identity.isApplied()) {
+            identity.await(deadlineNanos, reply, done);
+        } else if (effects == null || effects.isApplied()) {
+            gate.pass(CompatibilityVersion.EFFECTS, deadlineNanos, reply, done);
+        } else if (versions.lowestApplicationVersion() >= since) {
+            effects.await(deadlineNanos, reply, done);
+        } else {
+            reply.failed(ReplyCallbacks.refused("not all members have version " + since));
+        }
+    }
+}

@@ -1,0 +1,96 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectOrigin;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.node.Reply;
+import java.util.SplittableRandom;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Logs the entries that enable a group's effects, also after a restore, and delays requests until those entries are
+ * applied. Thread-safe.
+ */
+final class EffectActivationProposer {
+    /** Verifies that all members can apply the entry. */
+    interface VersionCheck {
+        void pass(long deadlineNanos, Reply<?> reply, Runnable next);
+    }
+
+    private final EffectState state;
+    private final EffectProposer proposals;
+    private final PrerequisiteEntryGate begun;
+    private final VersionCheck versions;
+    private final Supplier<EffectEntry.Begin> entries;
+    private final String group;
+    private final long clusterId;
+    private final boolean active;
+
+    /**
+     * Creates the proposer of a group's {@code Begin} entry.
+     *
+     * @param active whether the group's commands have effects; if false, the group only needs an identity
+     */
+    EffectActivationProposer(
+            EffectState state,
+            EffectProposer proposals,
+            RequestTimer timer,
+            VersionCheck versions,
+            GroupIdentity identity,
+            String group,
+            boolean active) {
+        this.state = state;
+        this.proposals = proposals;
+        begun = new PrerequisiteEntryGate(
+                proposals, timer, "begun the group's effects", this::isApplied, this::logNext);
+        this.versions = versions;
+        this.group = group;
+        clusterId = identity.clusterId();
+        this.active = active;
+        // Mix in the random incarnation, because a cluster ID may be derived from the settings and recur after the
+        // cluster is wiped.
+        entries = () -> new EffectEntry.Begin(
+                new SplittableRandom(identity.clusterId() ^ identity.incarnation()).nextLong() | 1,
+                group,
+                active,
+                identity.clusterId());
+    }
+
+    boolean isApplied() {
+        EffectOrigin origin = state.origin();
+        return origin.hasBegunAs(group) && (origin.active() || !active) && !inheritsClosure();
+    }
+
+    /** Returns whether the group was restored from a backup that was taken while the group was being deleted. */
+    private boolean inheritsClosure() {
+        long closed = state.closure().cluster();
+        return closed != 0 && closed != clusterId;
+    }
+
+    /**
+     * Runs {@code next} once the entry is applied. Otherwise fails {@code reply} with an outcome that says that the
+     * request was not applied.
+     */
+    void await(long deadlineNanos, Reply<?> reply, Runnable next) {
+        begun.await(deadlineNanos, reply, next);
+    }
+
+    private void logNext(long deadlineNanos, Reply<@Nullable Object> reply) {
+        versions.pass(deadlineNanos, reply, () -> proposals.propose(nextEntry(), deadlineNanos, reply));
+    }
+
+    /**
+     * Returns the next entry to log. A restored copy is marked as held before it gets its identity, because it could
+     * not be distinguished from other restored groups afterwards.
+     */
+    private EffectEntry nextEntry() {
+        EffectOrigin origin = state.origin();
+        if (!origin.isHeldCopy() && origin.isUnreleasedCopy(group, clusterId)) {
+            return new EffectEntry.Release(EffectOrigin.HELD_COPY);
+        }
+        return inheritsClosure() ? EffectEntry.CloseGroup.OPEN : entries.get();
+    }
+}

@@ -1,0 +1,93 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.state.PendingEffect;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Reply;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An operator's request about a group's effects. Every action responds with the resulting status.
+ *
+ * @param name the topic or group that the action applies to; otherwise empty
+ * @param id the last event to drop; for other actions, its index field carries a backup mark or the duration of a
+ *     deletion fence in milliseconds
+ * @param control performs the task on the leader; null in a client
+ */
+public record EffectAdminTask(
+        Action action, String name, EffectId id, @Nullable EffectAdmin control) implements LeaderTask<EffectsStatus> {
+    /** The actions. The constants' names are part of the wire format. */
+    public enum Action {
+        STATUS,
+        RELEASE,
+        DROP,
+        ACCEPT_GAP,
+        MARK,
+        /** Checks for a gap in the messages to a group. Level 7 does not support this action or the following ones. */
+        COMPARE,
+        /** Refuses commands, as the first step of a {@link DeletionFence}. */
+        REFUSE_COMMANDS,
+        CLOSE,
+        OPEN
+    }
+
+    /** Creates a task for a caller outside the group. */
+    public static EffectAdminTask of(Action action, String name, long number) {
+        return new EffectAdminTask(action, name, new EffectId(0, number, 0), null);
+    }
+
+    @Override
+    public CallKind kind() {
+        return CallKind.EFFECTS;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        PendingEffect.writeId(id, out.text(action.name()).text(name));
+    }
+
+    public static EffectAdminTask read(ByteReader in, EffectAdmin control) throws MalformedException {
+        String text = in.text("action");
+        Action action = Stream.of(Action.values())
+                .filter(known -> known.name().equals(text))
+                .findFirst()
+                .orElseThrow(() -> new MalformedException("action", "it is not known here, update this node"));
+        return new EffectAdminTask(action, in.text("name"), PendingEffect.readId(in), control);
+    }
+
+    @Override
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<EffectsStatus> reply) {
+        local.withMembership(
+                deadlineNanos,
+                reply,
+                membership -> Objects.requireNonNull(control).perform(this, deadlineNanos, reply));
+    }
+
+    @Override
+    public void writeResult(EffectsStatus status, ByteWriter out) {
+        EffectReportCodec.write(status, out);
+    }
+
+    @Override
+    public EffectsStatus readResult(ByteReader in) throws MalformedException {
+        return EffectReportCodec.readStatus(in);
+    }
+}

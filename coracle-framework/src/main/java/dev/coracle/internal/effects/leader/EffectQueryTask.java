@@ -1,0 +1,178 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.PendingTimer;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.MessagePositions;
+import dev.coracle.internal.effects.state.OutboxAddress;
+import dev.coracle.internal.effects.state.PendingEffect;
+import dev.coracle.internal.effects.state.TimerNames;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Reply;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A linearizable query about a group's effects.
+ *
+ * @param name the group that is queried, or a topic
+ * @param id an event ID, or two numeric arguments in its index and term fields
+ * @param state the leader's state; null in a client
+ */
+public record EffectQueryTask<T>(
+        Question<T> question,
+        String name,
+        EffectId id,
+        @Nullable EffectState state) implements LeaderTask<T> {
+    static final int MAX_TIMERS = 1000;
+
+    interface Reader<T> {
+        T read(ByteReader in) throws MalformedException;
+    }
+
+    /**
+     * A kind of query, with its handler and the encoding of its result.
+     *
+     * @param number identifies the kind on the wire
+     */
+    record Question<T>(
+            int number,
+            BiFunction<EffectState, EffectQueryTask<T>, T> answer,
+            BiConsumer<T, ByteWriter> writer,
+            Reader<T> reader) {}
+
+    // A restored copy has no message history, even before it has its own identity.
+    private static final Question<MessagePositions> POSITIONS = new Question<>(
+            1,
+            (state, task) -> state.origin().hasBegunAs(task.name)
+                    ? state.positions()
+                    : new MessagePositions(0, Map.of(), Map.of()),
+            MessagePositions::write,
+            MessagePositions::read);
+    private static final Question<DeliveryReceipt> RECEIPT = new Question<>(
+            2,
+            (state, task) ->
+                    state.origin().hasBegunAs(task.name) ? state.receiptFor(task.id.index()) : DeliveryReceipt.NONE,
+            DeliveryReceipt::write,
+            DeliveryReceipt::read);
+
+    static final Question<Long> EVENT_COUNT = new Question<>(
+            3,
+            (state, task) -> state.countUpTo(OutboxAddress.ofTopic(task.name), task.id),
+            (count, out) -> out.int64(count),
+            in -> in.int64("count"));
+    static final Question<List<PendingTimer>> TIMERS =
+            new Question<>(4, EffectQueryTask::listTimers, EffectQueryTask::writeTimers, EffectQueryTask::readTimers);
+
+    private static final Question<Long> RETURN_COUNT =
+            new Question<>(5, (state, task) -> state.countReturns(task.name), EVENT_COUNT.writer, EVENT_COUNT.reader);
+
+    public static EffectQueryTask<Long> returnsTo(String sender) {
+        return new EffectQueryTask<>(RETURN_COUNT, sender, EffectId.NONE, null);
+    }
+
+    public static EffectQueryTask<MessagePositions> positionsOf(String group) {
+        return new EffectQueryTask<>(POSITIONS, group, EffectId.NONE, null);
+    }
+
+    static EffectQueryTask<DeliveryReceipt> receiptFor(String group, long sender) {
+        return receiptFor(group, sender, 0);
+    }
+
+    /**
+     * Creates a query for the last message that a group has received from a sender.
+     *
+     * @param index if not 0, any state from this log index on may be read, so that the query does not wait for a slow
+     *     state machine
+     */
+    static EffectQueryTask<DeliveryReceipt> receiptFor(String group, long sender, long index) {
+        return new EffectQueryTask<>(RECEIPT, group, new EffectId(index, sender, 0), null);
+    }
+
+    public static EffectQueryTask<?> read(ByteReader in, EffectState state) throws MalformedException {
+        int number = in.int8("question");
+        for (Question<?> known : List.of(POSITIONS, RECEIPT, EVENT_COUNT, TIMERS, RETURN_COUNT)) {
+            if (known.number == number) {
+                return new EffectQueryTask<>(known, in.text("name"), PendingEffect.readId(in), state);
+            }
+        }
+        throw new MalformedException("question", number + " is not known here, update this node");
+    }
+
+    @Override
+    public CallKind kind() {
+        return CallKind.INQUIRE_EFFECTS;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        PendingEffect.writeId(id, out.int8(question.number).text(name));
+    }
+
+    @Override
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<T> reply) {
+        EffectState effects = Objects.requireNonNull(state);
+        T known = question.number == RECEIPT.number && id.term() > 0
+                ? effects.ifApplied(id.term(), () -> question.answer.apply(effects, this))
+                : null;
+        if (known != null) {
+            reply.done(known);
+        } else {
+            local.withMembership(deadlineNanos, reply, membership -> reply.done(question.answer.apply(effects, this)));
+        }
+    }
+
+    @Override
+    public void writeResult(T result, ByteWriter out) {
+        question.writer.accept(result, out);
+    }
+
+    @Override
+    public T readResult(ByteReader in) throws MalformedException {
+        return question.reader.read(in);
+    }
+
+    private static List<PendingTimer> listTimers(EffectState state, EffectQueryTask<?> task) {
+        return state.firstTimers((int) Math.max(1, Math.min(task.id.index(), MAX_TIMERS))).stream()
+                .map(timer -> new PendingTimer(
+                        TimerNames.shown(timer.name()), Instant.ofEpochMilli(timer.timeMillis()), timer.id()))
+                .toList();
+    }
+
+    private static void writeTimers(List<PendingTimer> timers, ByteWriter out) {
+        out.int32(timers.size());
+        timers.forEach(timer -> PendingEffect.writeId(
+                timer.id(), out.text(timer.name()).int64(timer.time().toEpochMilli())));
+    }
+
+    private static List<PendingTimer> readTimers(ByteReader in) throws MalformedException {
+        List<PendingTimer> timers = new ArrayList<>();
+        for (int left = in.count("timers", 1); left > 0; left--) {
+            timers.add(new PendingTimer(
+                    in.text("name"), Instant.ofEpochMilli(in.int64("time")), PendingEffect.readId(in)));
+        }
+        return timers;
+    }
+}

@@ -1,0 +1,242 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Supplies the timestamps for the entries of a group with effects or idempotency keys: the leader's wall clock,
+ * corrected by the {@link ClockSkewMonitor}. After an election or a jump of the wall clock, entries wait in order for the
+ * next check; the {@link ProposalThrottle} bounds their number. At all other times, this class takes no lock. Thread-safe.
+ */
+public final class EntryTimestampClock {
+    /**
+     * The wall clock is considered to have jumped if it has moved by more than this relative to the monotonic clock.
+     */
+    static final long JUMP_MILLIS = 1_000;
+
+    static final long MAX_AGE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /**
+     * The conditions under which a clock check was made. The check's result is valid for as long as they hold.
+     *
+     * @param offsetMillis the wall clock minus the monotonic clock
+     */
+    record Basis(Lead lead, long nanos, long offsetMillis) {}
+
+    record Lead(long leader, long term) {}
+
+    private record Checked(Basis basis, long correctionMillis) {}
+
+    private static final class Waiting {
+        final Reply<?> reply;
+        final LongConsumer propose;
+
+        Waiting(Reply<?> reply, LongConsumer propose) {
+            this.reply = reply;
+            this.propose = propose;
+        }
+    }
+
+    private final RaftNodeHolder node;
+    private final MemberTiming timing;
+    private final RequestTimer timer;
+    private final long originNanos;
+
+    /** The entries that wait for a clock check. Guarded by this, and removed only on the timer thread. */
+    private final Set<Waiting> waiting = new LinkedHashSet<>();
+
+    /** True until the last waiting entry has been proposed, so that no new entry overtakes a waiting one. */
+    private volatile boolean holding;
+
+    private volatile Lead lead = new Lead(RawNode.NONE, 0);
+    private volatile @Nullable Checked checked;
+    private volatile boolean used;
+    private Runnable check = () -> {};
+
+    public EntryTimestampClock(RaftNodeHolder node, MemberTiming timing, RequestTimer timer) {
+        this.node = node;
+        this.timing = timing;
+        this.timer = timer;
+        originNanos = timing.nanoTime();
+    }
+
+    /** Sets the task that starts a clock check on the timer thread. Called before the node runs. */
+    public void checkBy(Runnable value) {
+        check = value;
+    }
+
+    /** Enables clock checks, which only groups with effects or idempotency keys need. */
+    public void use() {
+        if (!used) {
+            used = true;
+            wake();
+        }
+    }
+
+    boolean isUsed() {
+        return used;
+    }
+
+    void onLeader(long leader, long term) {
+        lead = new Lead(leader, term);
+        if (used) {
+            wake();
+        }
+    }
+
+    /**
+     * Calls {@code propose} with the timestamp for an entry. Otherwise fails {@code reply} with an outcome that says
+     * that the entry was not applied.
+     */
+    void stamp(long deadlineNanos, Reply<?> reply, LongConsumer propose) {
+        long calendarMillis = timing.clock().timeMillis();
+        Checked valid = validAt(calendarMillis);
+        if (valid != null && !holding && valid.basis.lead.leader == node.id()) {
+            propose.accept(calendarMillis + valid.correctionMillis);
+            return;
+        }
+        Waiting entry = new Waiting(reply, propose);
+        synchronized (this) {
+            used = true;
+            holding = true;
+            waiting.add(entry);
+        }
+        long leftNanos = Math.max(0, deadlineNanos - timing.nanoTime());
+        timer.schedule(() -> expire(entry), Math.min(leftNanos, 2 * timing.requestNanos()));
+        wake();
+    }
+
+    private void expire(Waiting entry) {
+        synchronized (this) {
+            if (!waiting.remove(entry)) {
+                return;
+            }
+        }
+        String text = lead.leader == node.id()
+                ? "the leader could not compare its clock with those of a majority in time"
+                : "no leader was known before the deadline";
+        entry.reply.failed(
+                node.hasStopped() ? node.notRunning() : ReplyCallbacks.failure(Failure.Kind.NO_LEADER, text));
+    }
+
+    /**
+     * Returns whether {@link #nowMillis} is based on a valid check. If not, starts a check, provided that checks are
+     * enabled.
+     */
+    boolean isChecked() {
+        boolean valid = validAt(timing.clock().timeMillis()) != null;
+        if (!valid && used) {
+            wake();
+        }
+        return valid;
+    }
+
+    /**
+     * Returns the time that decides which timers and keys are due. A jump of the wall clock is ignored until it has
+     * been checked.
+     */
+    long nowMillis() {
+        long calendarMillis = timing.clock().timeMillis();
+        Checked last = checked;
+        if (last == null) {
+            return calendarMillis;
+        }
+        long jumpMillis = offsetOf(calendarMillis, timing.nanoTime()) - last.basis.offsetMillis;
+        return calendarMillis + last.correctionMillis - (Math.abs(jumpMillis) > JUMP_MILLIS ? jumpMillis : 0);
+    }
+
+    /**
+     * Returns the time for reports and refusals. A jump of the wall clock takes effect immediately, even before it has
+     * been checked.
+     */
+    long estimateMillis() {
+        long calendarMillis = timing.clock().timeMillis();
+        Checked valid = validAt(calendarMillis);
+        return calendarMillis + (valid == null ? 0 : valid.correctionMillis);
+    }
+
+    boolean isOutvoted() {
+        Checked last = checked;
+        return last != null && last.correctionMillis != 0;
+    }
+
+    Basis basis() {
+        long nanos = timing.nanoTime();
+        return new Basis(lead, nanos, offsetOf(timing.clock().timeMillis(), nanos));
+    }
+
+    /** Returns the time that the wall clock would show if it had not jumped since the given basis. */
+    long calendarMillisBy(Basis basis) {
+        return basis.offsetMillis - offsetOf(0, timing.nanoTime());
+    }
+
+    /** Returns whether the leader is unchanged and the wall clock has not jumped since the given basis. */
+    boolean holds(Basis basis) {
+        return holds(basis, timing.clock().timeMillis(), timing.nanoTime());
+    }
+
+    private boolean holds(Basis basis, long calendarMillis, long nanos) {
+        return basis.lead.equals(lead) && Math.abs(offsetOf(calendarMillis, nanos) - basis.offsetMillis) <= JUMP_MILLIS;
+    }
+
+    private @Nullable Checked validAt(long calendarMillis) {
+        Checked last = checked;
+        long nanos = timing.nanoTime();
+        return last != null && nanos - last.basis.nanos < MAX_AGE_NANOS && holds(last.basis, calendarMillis, nanos)
+                ? last
+                : null;
+    }
+
+    private long offsetOf(long calendarMillis, long nanos) {
+        return calendarMillis - TimeUnit.NANOSECONDS.toMillis(nanos - originNanos);
+    }
+
+    /** Stores the result of a clock check, and releases the waiting entries. Called on the timer thread. */
+    void onChecked(Basis basis, long correctionMillis) {
+        checked = new Checked(basis, correctionMillis);
+        release();
+    }
+
+    private void wake() {
+        timer.schedule(this::release, 0);
+    }
+
+    private void release() {
+        while (!node.hasStopped()) {
+            long leader = lead.leader;
+            long calendarMillis = timing.clock().timeMillis();
+            Checked valid = validAt(calendarMillis);
+            boolean waits = leader == RawNode.NONE || (leader == node.id() && valid == null);
+            Waiting next = waits ? null : takeNext();
+            if (next == null) {
+                if (valid == null) {
+                    check.run();
+                }
+                return;
+            } else if (valid != null && leader == node.id()) {
+                next.propose.accept(calendarMillis + valid.correctionMillis);
+            } else {
+                next.reply.failed(
+                        new Failure(Failure.Kind.NOT_LEADER, leader, MemberIds.nameOf(node.id()) + " does not lead"));
+            }
+        }
+    }
+
+    private synchronized @Nullable Waiting takeNext() {
+        holding = !waiting.isEmpty();
+        Waiting next = holding ? waiting.iterator().next() : null;
+        waiting.remove(next);
+        return next;
+    }
+}

@@ -1,0 +1,106 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.Event;
+import dev.coracle.effects.Topic;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.PendingEffect;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.TopicPublisher;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+
+/** Hands events to the application's publishers. */
+public final class EventBatchSender implements BatchSender {
+    static final String HELD =
+            "this cluster was restored or recovered, and publishes nothing until an operator allows it with `cluster effects --release`";
+
+    private final Map<String, TopicPublisher<?>> publishers;
+    private final Function<String, Executor> threads;
+    private final long clusterId;
+    private final String setting;
+
+    /** The executor of each topic, created for the topic's first batch. Confined to the leader's worker. */
+    private final Map<String, Executor> executors = new HashMap<>();
+
+    /**
+     * Creates the sender for a group's events.
+     *
+     * @param threads returns the executor for a topic
+     */
+    public EventBatchSender(MemberConfiguration<?, ?, ?> settings, Function<String, Executor> threads, long clusterId) {
+        this.publishers = settings.publishers;
+        this.threads = threads;
+        this.clusterId = clusterId;
+        setting = settings.name("publisher");
+    }
+
+    @Override
+    public void send(EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
+        String topic = batch.address().name();
+        TopicPublisher<?> publisher = publishers.get(topic);
+        if (batch.origin().publishingCluster() != clusterId) {
+            reply.failed(ReplyCallbacks.refused(HELD));
+        } else if (publisher == null) {
+            reply.failed(ReplyCallbacks.refused("the leader has no " + setting + " for this topic"));
+        } else {
+            try {
+                executors.computeIfAbsent(topic, threads).execute(() -> publish(publisher, batch, reply));
+            } catch (RejectedExecutionException | OutOfMemoryError noThread) {
+                reply.failed(ReplyCallbacks.refused("there is no thread for its publisher: " + noThread));
+            }
+        }
+    }
+
+    private static <T> void publish(TopicPublisher<T> target, EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
+        try {
+            String source = HexFormat.of().toHexDigits(batch.origin().identity());
+            List<Event<T>> events = new ArrayList<>(batch.items().size());
+            for (PendingEffect item : batch.items()) {
+                T value = decode(target.topic(), item);
+                events.add(new Event<>(
+                        source, batch.origin().group(), item.id(), Instant.ofEpochMilli(item.timeMillis()), value));
+            }
+            CompletionStage<?> stored = Objects.requireNonNull(
+                    target.publisher().publish(Collections.unmodifiableList(events)), "publish returned null");
+            var unused = stored.whenComplete((result, failure) -> {
+                if (failure == null) {
+                    reply.done(new DeliveryReceipt(batch.last(), 0));
+                } else {
+                    reply.failed(failed(RpcCalls.cause(failure)));
+                }
+            });
+        } catch (Throwable thrown) {
+            reply.failed(failed(thrown));
+        }
+    }
+
+    /** Decodes an event from a copy of its bytes, so that the codec cannot modify the replicated state. */
+    private static <T> T decode(Topic<T> topic, PendingEffect item) {
+        try {
+            return topic.codec().decode(item.payload().clone());
+        } catch (RuntimeException e) {
+            throw new IllegalArgumentException(
+                    "the event " + item.id() + " cannot be decoded: " + ApplicationCodeGuard.describe(e), e);
+        }
+    }
+
+    private static Failure failed(Throwable thrown) {
+        return ReplyCallbacks.refused("its publisher has failed with " + ApplicationCodeGuard.describe(thrown));
+    }
+}

@@ -1,0 +1,72 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectState;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Logs the removal of expired idempotency keys that new keys have not already removed. Confined to the leader's worker,
+ * except for {@link #hasWork}.
+ */
+public final class IdempotencyKeyExpirer {
+    /** The maximum number of keys that one entry removes, so that the entry occupies the applier only briefly. */
+    private static final int KEYS_PER_ENTRY = 4096;
+
+    /** The delay after a key's expiry, so that one entry removes all keys that expire within this time. */
+    private static final long DELAY_MILLIS = 1000;
+
+    /** The maximum sleep time, which bounds the delay when the clock is set forward. */
+    private static final long MAX_SLEEP_MILLIS = 60_000;
+
+    private final EffectState state;
+    private final EffectProposer proposals;
+    private final EffectThread worker;
+    private volatile boolean sleeping;
+    private boolean proposing;
+
+    public IdempotencyKeyExpirer(EffectState state, EffectProposer proposals, EffectThread worker) {
+        this.state = state;
+        this.proposals = proposals;
+        this.worker = worker;
+    }
+
+    boolean hasWork() {
+        return !sleeping && state.isRecording() && state.sizes().keys() > 0;
+    }
+
+    /**
+     * Logs the removal of expired keys, or schedules a wake-up for the next expiry.
+     *
+     * @param again requests another call of this method
+     */
+    void advance(Runnable again) {
+        long firstMillis = proposing || !state.isRecording()
+                ? Long.MAX_VALUE
+                : state.counts().firstExpiryMillis();
+        if (firstMillis == Long.MAX_VALUE) {
+            return;
+        }
+        long leftMillis = Math.min(firstMillis - proposals.nowMillis(), MAX_SLEEP_MILLIS) + DELAY_MILLIS;
+        if (leftMillis <= 0) {
+            proposing = true;
+            Runnable end = () -> {
+                proposing = false;
+                again.run();
+            };
+            proposals.propose(
+                    new EffectEntry.ExpireKeys(KEYS_PER_ENTRY),
+                    worker.<@Nullable Object>reply(
+                            applied -> end.run(),
+                            failure -> worker.schedule(end, proposals.timing().electionNanos())));
+        } else if (!sleeping) {
+            sleeping = true;
+            worker.schedule(
+                    () -> {
+                        sleeping = false;
+                        again.run();
+                    },
+                    TimeUnit.MILLISECONDS.toNanos(leftMillis));
+        }
+    }
+}

@@ -1,0 +1,245 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.MessagePayload;
+import dev.coracle.internal.effects.state.PendingEffect;
+import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates and logs incoming messages from other groups, on the recipient's leader. Thread-safe.
+ *
+ * <p>A full group accepts messages only from a sender that is at least as full. A group therefore only waits for fuller
+ * groups, so a cycle of full groups cannot deadlock. Messages then move only from fuller groups to emptier ones, and
+ * all full groups refuse clients' commands, so no backlog grows without bound.
+ */
+public final class IncomingMessageHandler<C> {
+    private final MemberConfiguration<C, ?, ?> settings;
+    private final EffectState state;
+    private final EffectActivationPolicy beginPolicy;
+    private final RecipientResolver addresses;
+    private final SenderReceiptSync receipts;
+    private final DeletionFence closure;
+    private final EffectMemoryLimits limits;
+    private final ProposalThrottle pacer;
+    private final EffectStatusReporter report;
+    private final EffectProposer proposals;
+
+    public IncomingMessageHandler(
+            MemberConfiguration<C, ?, ?> settings,
+            EffectState state,
+            EffectActivationPolicy beginPolicy,
+            RecipientResolver addresses,
+            SenderReceiptSync receipts,
+            DeletionFence closure,
+            EffectMemoryLimits limits,
+            ProposalThrottle pacer,
+            EffectStatusReporter report,
+            EffectProposer proposals) {
+        this.settings = settings;
+        this.state = state;
+        this.beginPolicy = beginPolicy;
+        this.addresses = addresses;
+        this.receipts = receipts;
+        this.closure = closure;
+        this.limits = limits;
+        this.pacer = pacer;
+        this.report = report;
+        this.proposals = proposals;
+    }
+
+    /** Validates a batch with the application's codec and command check, and logs its messages. */
+    void take(MessageBatch delivery, long deadlineNanos, Reply<DeliveryReceipt> reply) {
+        // The applied state is safe to report even on a lagging new leader, because applied entries are committed.
+        DeliveryReceipt known = state.receiptFor(delivery.sender());
+        EffectMemoryLimits.Part full = fullFor(delivery, true);
+        Failure refusal = refusalOf(delivery);
+        if (settings.group.isEmpty()) {
+            reply.failed(ReplyCallbacks.refused("only the groups of a RaftHost take messages"));
+        } else if (beginPolicy.hasIdentity()
+                && addresses.accepts(delivery)
+                && !delivery.messages().get(0).id().isAfter(known.last())) {
+            reply.done(known);
+        } else if (refusal != null) {
+            reply.failed(refusal);
+        } else if (full != null && needsRoom(delivery.messages().get(0))) {
+            reply.failed(report.overloaded(full));
+        } else {
+            try {
+                checkAndPropose(delivery, deadlineNanos, reply);
+            } catch (MalformedException e) {
+                reply.failed(ReplyCallbacks.refused("a message cannot be read: " + e.getMessage()));
+            }
+        }
+    }
+
+    private @Nullable Failure refusalOf(MessageBatch delivery) {
+        if (!addresses.accepts(delivery)) {
+            return ReplyCallbacks.refused(
+                    "one of the two groups has been replaced or deleted, or the recipient's host has not heard of the sender yet");
+        }
+        return closure.isComplete() ? DeletionFence.REFUSAL : null;
+    }
+
+    private boolean needsRoom(PendingEffect item) {
+        try {
+            MessagePayload message = MessagePayload.decode(item.payload());
+            return message.isReturn() || check(message).room();
+        } catch (MalformedException | CommandRefusedException | IllegalArgumentException e) {
+            return true; // Returning the message needs capacity.
+        }
+    }
+
+    private EffectMemoryLimits.@Nullable Part fullFor(MessageBatch delivery, boolean needsRoom) {
+        EffectMemoryLimits.Part full = limits.full(needsRoom);
+        return full != null
+                        && limits.fill() > delivery.fill()
+                        && !delivery.senderName().equals(settings.group)
+                ? full
+                : null;
+    }
+
+    private void checkAndPropose(MessageBatch delivery, long deadlineNanos, Reply<DeliveryReceipt> reply)
+            throws MalformedException {
+        List<EffectEntry.Receive> entries = new ArrayList<>();
+        Set<EffectId> addingNothing = new HashSet<>();
+        CompatibilityVersion needed = CompatibilityVersion.NONE;
+        EffectId predecessor = delivery.predecessor();
+        for (PendingEffect item : delivery.messages()) {
+            MessagePayload message = MessagePayload.decode(item.payload());
+            String refusal = "";
+            try {
+                CommandRequirements needs = message.isReturn() ? CommandRequirements.USUAL : check(message);
+                needed = needed.max(needs.version());
+                if (!needs.room()) {
+                    addingNothing.add(item.id());
+                }
+            } catch (CommandRefusedException | IllegalArgumentException e) {
+                refusal = MessagePayload.shortened(String.valueOf(e.getMessage()));
+                refusal = refusal.isEmpty() ? "no reason is given" : refusal;
+            }
+            entries.add(new EffectEntry.Receive(
+                    delivery.mark(),
+                    delivery.sender(),
+                    delivery.senderName(),
+                    predecessor,
+                    item.id(),
+                    refusal,
+                    item.payload()));
+            predecessor = item.id();
+        }
+        beginPolicy.beforeMessages(needed, deadlineNanos, reply, () -> {
+            long term = proposals.node().term();
+            receipts.await(
+                    delivery,
+                    deadlineNanos,
+                    reply,
+                    endNanos -> propose(delivery, entries, addingNothing, term, endNanos, reply));
+        });
+    }
+
+    /**
+     * Proposes an entry for each message of a batch.
+     *
+     * @param term the term in which the receipts were checked; in a later term, another leader may have sent more
+     *     messages
+     */
+    private void propose(
+            MessageBatch delivery,
+            List<EffectEntry.Receive> entries,
+            Set<EffectId> addingNothing,
+            long term,
+            long deadlineNanos,
+            Reply<DeliveryReceipt> reply) {
+        Collector collector = new Collector(entries.size(), reply);
+        entries.forEach(entry -> pacer.submit(deadlineNanos, collector, turn -> {
+            // Skip the remaining messages after a failure, because a message is applied only directly after its
+            // predecessor.
+            Failure failure = collector.failure != null ? collector.failure : refusalOf(delivery);
+            EffectMemoryLimits.Part full =
+                    failure == null ? fullFor(delivery, !addingNothing.contains(entry.id())) : null;
+            if (failure != null) {
+                turn.failed(failure);
+            } else if (proposals.node().term() != term) {
+                turn.failed(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, "the leader has changed"));
+            } else if (full != null) {
+                turn.failed(report.overloaded(full));
+            } else {
+                proposals.propose(entry, deadlineNanos, turn);
+            }
+        }));
+    }
+
+    private CommandRequirements check(MessagePayload message) {
+        if (!message.type().equals(settings.type)) {
+            throw new CommandRefusedException("type: \"" + message.type() + "\" is not the type of \"" + settings.group
+                    + "\", which is \"" + settings.type + "\"");
+        }
+        if (message.keyHash() < 0 && !GroupNames.setOf(settings.group).equals(settings.group)) {
+            throw new CommandRefusedException("recipient: \"" + GroupNames.setOf(settings.group)
+                    + "\" is a set of shards; choose one with of(key)");
+        }
+        if (message.body().length > settings.maxEntryBytes) {
+            throw new CommandRefusedException("command: " + message.body().length + " bytes, must not exceed "
+                    + settings.name("maxEntryBytes") + " " + settings.maxEntryBytes);
+        }
+        return ApplicationCodeGuard.check(message.body(), settings.commands, settings::checkCommand);
+    }
+
+    /**
+     * Completes a reply when all entries of a batch have completed: with the last receipt, or with a failure if there
+     * is no receipt.
+     */
+    private static final class Collector implements Reply<@Nullable Object> {
+        private final Reply<DeliveryReceipt> reply;
+        private final AtomicInteger open;
+        private volatile @Nullable DeliveryReceipt receipt;
+        private volatile @Nullable Failure failure;
+
+        Collector(int entries, Reply<DeliveryReceipt> reply) {
+            this.reply = reply;
+            open = new AtomicInteger(entries);
+        }
+
+        @Override
+        public void done(@Nullable Object result) {
+            receipt = (DeliveryReceipt) result;
+            countDown();
+        }
+
+        @Override
+        public void failed(Failure cause) {
+            failure = cause;
+            countDown();
+        }
+
+        private void countDown() {
+            if (open.decrementAndGet() == 0) {
+                DeliveryReceipt last = receipt;
+                if (last != null) {
+                    reply.done(last);
+                } else {
+                    reply.failed(Objects.requireNonNull(failure));
+                }
+            }
+        }
+    }
+}

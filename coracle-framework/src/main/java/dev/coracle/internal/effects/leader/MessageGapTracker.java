@@ -1,0 +1,161 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.Gap;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.OutboxAddress;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.node.Reply;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the message gaps that this leader has found: recipients that disagree with this group about the last message
+ * it delivered. Thread-safe.
+ */
+public final class MessageGapTracker {
+    private static final String GAP = "the two groups are from different moments";
+
+    static final String RECIPIENT_GONE = GAP
+            + ": this one was restored or recovered, and the recipient is gone. Restore that from the same backup, or have the messages returned with `cluster effects --accept-gap`";
+
+    private record Found(long recipientCluster, EffectEntry.CloseGap ends) {}
+
+    private final EffectState state;
+    private final RecipientResolver addresses;
+    private final EffectProposer proposals;
+
+    /** The gaps that were found, by recipient name. Some may have been closed since. */
+    private final Map<String, Found> found = new ConcurrentSkipListMap<>();
+
+    public MessageGapTracker(EffectState state, RecipientResolver addresses, EffectProposer proposals) {
+        this.state = state;
+        this.addresses = addresses;
+        this.proposals = proposals;
+    }
+
+    static String describe(EffectId delivered, EffectId received) {
+        return GAP
+                + (delivered.equals(EffectId.NONE)
+                        ? ": this one knows of no earlier message, since it was restored or that one was deleted"
+                        : ": this one has delivered up to " + delivered)
+                + ", and that one has received up to " + received
+                + (delivered.isAfter(received)
+                        ? ". The messages between are lost"
+                        : ". The messages between were applied, and this one has forgotten them. Earlier ones that were"
+                                + " pending here count as delivered, so check those too")
+                + ". Restore both from one backup, or go on with `cluster effects --accept-gap`";
+    }
+
+    /** Asks a recipient for the last message that it received from this group, and records whether there is a gap. */
+    void compare(String group, long deadlineNanos, Reply<?> reply, Runnable next) {
+        if (!state.origin().hasBegun() || addresses.awaitsRestore(group)) {
+            next.run();
+            return;
+        }
+        addresses.bind(group, deadlineNanos, reply, () -> {
+            RecipientResolver.Target target = addresses.targetOf(OutboxAddress.ofGroup(group));
+            if (target == null) {
+                reply.failed(ReplyCallbacks.refused("group: the leader's host does not know \"" + group + "\""));
+                return;
+            }
+            EffectId before = state.lastMessageUpTo(group, EffectId.NONE);
+            new RetryingRequest<>(
+                            target.route(),
+                            EffectQueryTask.receiptFor(group, state.origin().identity()),
+                            deadlineNanos,
+                            ReplyCallbacks.<DeliveryReceipt>onDone(reply, receipt -> {
+                                EffectId delivered = state.lastMessageUpTo(group, receipt.last());
+                                // Compare with a range, because messages may have been acknowledged while the response
+                                // was in flight.
+                                if (before.isAfter(receipt.last())
+                                        || receipt.last().isAfter(delivered)) {
+                                    note(group, target, receipt);
+                                } else {
+                                    found.remove(group);
+                                }
+                                next.run();
+                            }))
+                    .begin();
+        });
+    }
+
+    void note(String group, RecipientResolver.Target target, DeliveryReceipt receipt) {
+        found.put(
+                group,
+                new Found(
+                        target.recipientCluster(),
+                        new EffectEntry.CloseGap(group, state.lastMessageUpTo(group, receipt.last()), receipt)));
+    }
+
+    private boolean isOpen(Found gap) {
+        String group = gap.ends.group();
+        EffectId received = gap.ends.received().last();
+        return !received.equals(gap.ends.delivered())
+                && state.lastMessageUpTo(group, received).equals(gap.ends.delivered())
+                && !state.acceptsGap(group)
+                && addresses.isCurrent(group, gap.recipientCluster);
+    }
+
+    List<Gap> list() {
+        String sender = state.origin().group();
+        List<Gap> gaps = new ArrayList<>();
+        found.values().removeIf(gap -> !isOpen(gap));
+        found.forEach((group, gap) -> {
+            EffectId received = gap.ends.received().last();
+            gaps.add(new Gap(sender, group, gap.ends.delivered(), received, describe(gap.ends.delivered(), received)));
+        });
+        state.pendingAddresses().stream()
+                .filter(this::isGone)
+                .forEach(address -> gaps.add(new Gap(
+                        sender,
+                        address.name(),
+                        state.lastMessageUpTo(address.name(), EffectId.NONE),
+                        EffectId.NONE,
+                        RECIPIENT_GONE)));
+        return gaps;
+    }
+
+    private boolean isGone(OutboxAddress address) {
+        return address.kind() == OutboxAddress.Kind.GROUP
+                && addresses.awaitsRestore(address.name())
+                && !state.acceptsGap(address.name());
+    }
+
+    /** Accepts the known gap to a recipient, or otherwise the gap that a new comparison finds. */
+    void accept(String group, long deadlineNanos, Reply<@Nullable Object> reply) {
+        Runnable log = () -> logAcceptance(group, deadlineNanos, reply);
+        if (has(group)) {
+            log.run();
+        } else {
+            compare(group, deadlineNanos, ReplyCallbacks.of(none -> {}, failure -> log.run()), log);
+        }
+    }
+
+    private boolean has(String group) {
+        return list().stream().anyMatch(gap -> gap.recipient().equals(group));
+    }
+
+    private void logAcceptance(String group, long deadlineNanos, Reply<@Nullable Object> reply) {
+        boolean exists = has(group);
+        Found gap = found.get(group);
+        if (!exists) {
+            reply.failed(
+                    ReplyCallbacks.refused(
+                            "group: the leader has found no gap in its messages to that group; the status of the effects names those with a gap"));
+        } else if (gap != null && state.isRecording()) {
+            proposals.propose(gap.ends, deadlineNanos, reply);
+        } else if (state.positions().delivered().containsKey(group)) {
+            proposals.propose(new EffectEntry.AcceptGap(group), deadlineNanos, reply);
+        } else {
+            reply.failed(ReplyCallbacks.refused("the sender knows of no message to \"" + group
+                    + "\". Accept this gap when one waits, or after `cluster require --level 8`"));
+        }
+    }
+}

@@ -1,0 +1,127 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Delays requests, in order, until the leader has logged and applied the entries that must precede them. Thread-safe.
+ */
+final class PrerequisiteEntryGate {
+    /** Logs the next missing entry. */
+    interface Step {
+        void run(long deadlineNanos, Reply<@Nullable Object> reply);
+    }
+
+    private final EffectProposer proposals;
+    private final RequestTimer timer;
+    private final String subject;
+    private final BooleanSupplier isMet;
+    private final Step step;
+
+    /** The requests that wait for the round in progress, oldest first. The queue is its own lock. */
+    private final Deque<CompletableFuture<Optional<Failure>>> waiting = new ArrayDeque<>();
+
+    /** True while {@link #waiting} has requests, or they are being released. */
+    private volatile boolean running;
+
+    /**
+     * Creates a prerequisite.
+     *
+     * @param subject completes the error message "the leader has not ...", such as "begun the group's effects"
+     */
+    PrerequisiteEntryGate(
+            EffectProposer proposals, RequestTimer timer, String subject, BooleanSupplier isMet, Step step) {
+        this.proposals = proposals;
+        this.timer = timer;
+        this.subject = subject;
+        this.isMet = isMet;
+        this.step = step;
+    }
+
+    /** Returns whether the prerequisite is met, and a new request would not overtake a waiting one. */
+    boolean isDone() {
+        return !running && isMet.getAsBoolean();
+    }
+
+    /**
+     * Runs {@code next} once the entries are applied. Otherwise fails {@code reply} with an outcome that says that the
+     * request was not applied.
+     */
+    void await(long deadlineNanos, Reply<?> reply, Runnable next) {
+        if (isDone()) {
+            next.run();
+            return;
+        }
+        CompletableFuture<Optional<Failure>> outcome = new CompletableFuture<>();
+        var unused = outcome.thenAccept(failure -> failure.ifPresentOrElse(reply::failed, next));
+        Failure late = ReplyCallbacks.failure(Failure.Kind.NO_LEADER, "the leader has not " + subject + " in time");
+        long leftNanos = Math.max(0, deadlineNanos - proposals.timing().nanoTime());
+        timer.schedule(
+                () -> outcome.complete(Optional.of(late)),
+                Math.min(leftNanos, 2 * proposals.timing().requestNanos()));
+        boolean first;
+        synchronized (waiting) {
+            waiting.add(outcome);
+            first = !running;
+            running = true;
+        }
+        if (first) {
+            runRound();
+        }
+    }
+
+    /**
+     * Catches up with the log and then logs the missing entries. A member whose state machine does not match the log
+     * thus stops before it proposes anything.
+     */
+    private void runRound() {
+        long deadlineNanos = proposals.timing().requestDeadlineNanos();
+        proposals.catchUp(deadlineNanos, goingOn(deadlineNanos));
+    }
+
+    private <T extends @Nullable Object> Reply<T> goingOn(long deadlineNanos) {
+        return ReplyCallbacks.<T>of(
+                done -> {
+                    if (isMet.getAsBoolean()) {
+                        release(Optional.empty());
+                    } else {
+                        step.run(deadlineNanos, this.<@Nullable Object>goingOn(deadlineNanos));
+                    }
+                },
+                failure -> release(Optional.of(certain(failure))));
+    }
+
+    /**
+     * Converts an unknown outcome into a definite failure, because the waiting requests themselves were never proposed.
+     */
+    private Failure certain(Failure failure) {
+        return failure.certainty() == Failure.Certainty.UNKNOWN
+                ? new Failure(
+                        Failure.Kind.NO_LEADER,
+                        failure.leader(),
+                        "the leader has not " + subject + ": " + failure.text())
+                : failure;
+    }
+
+    private void release(Optional<Failure> outcome) {
+        while (true) {
+            CompletableFuture<Optional<Failure>> request;
+            synchronized (waiting) {
+                request = waiting.poll();
+                running = request != null;
+            }
+            if (request == null) {
+                return;
+            }
+            request.complete(outcome);
+        }
+    }
+}

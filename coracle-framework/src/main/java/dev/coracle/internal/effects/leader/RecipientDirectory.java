@@ -1,0 +1,49 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.node.Reply;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives a group access to the other groups on its hosts, as recipients of messages. The default methods apply to a
+ * standalone member. Thread-safe.
+ */
+public interface RecipientDirectory {
+    RecipientDirectory NONE = new RecipientDirectory() {};
+
+    /** Returns the ID of the cluster of hosts. */
+    default long clusterId() {
+        return 0;
+    }
+
+    /** Returns this host's current view of the catalogue, which may be stale. */
+    default CatalogueState catalogue() {
+        return CatalogueState.EMPTY;
+    }
+
+    /** Replies with the up-to-date catalogue, or fails if no majority of the hosts is reachable. */
+    default void catchUp(Reply<CatalogueState> reply) {
+        reply.done(catalogue());
+    }
+
+    /** Returns whether the cluster requires the format level at which groups can be deleted. */
+    default boolean mayBeDeleted() {
+        return false;
+    }
+
+    /**
+     * Returns whether a missing group could only be created at run time, so that no host is going to declare it.
+     *
+     * @param type the group's type; empty for the sender of a message that is being returned
+     */
+    default boolean isCreatedAtRunTime(String group, String type) {
+        return false;
+    }
+
+    /** Returns the route to a group, or null if this host does not know the group. */
+    default @Nullable LeaderRoute routeTo(GroupRow group) {
+        return null;
+    }
+}

@@ -1,0 +1,332 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.MessagePayload;
+import dev.coracle.internal.effects.state.OutboxAddress;
+import dev.coracle.internal.effects.state.RecipientBinding;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.node.Reply;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a group's record of its message recipients in sync with the catalogue. On the leader, it resolves and binds the
+ * names of existing groups, and returns the messages to deleted groups.
+ *
+ * <p>A restored sender does not return such messages automatically, because the recipient may be restored next from the
+ * same backup, with some of the messages already applied.
+ */
+public final class RecipientResolver {
+    /** The maximum number of recipients whose records one sweep corrects. */
+    private static final int MAX_CORRECTIONS = 64;
+
+    /** The route to a recipient, and the cluster IDs of the sender and the recipient. */
+    record Target(LeaderRoute route, long senderCluster, long recipientCluster) {}
+
+    private final EffectState state;
+    private final RecipientDirectory recipients;
+    private final EffectProposer proposals;
+    private final EffectThread worker;
+    private final long ownCluster;
+
+    /**
+     * The catalogue's count of deleted groups at the last sweep that found nothing to correct. Confined to the worker,
+     * like {@link #sweeping}.
+     */
+    private long swept = -1;
+
+    private boolean sweeping;
+
+    public RecipientResolver(
+            EffectState state,
+            RecipientDirectory recipients,
+            EffectProposer proposals,
+            EffectThread worker,
+            long ownCluster) {
+        this.state = state;
+        this.recipients = recipients;
+        this.proposals = proposals;
+        this.worker = worker;
+        this.ownCluster = ownCluster;
+    }
+
+    /**
+     * Returns the route to an outbox's recipient. Returns null if the recipient's record needs an {@link #update}
+     * first, or if this group has been replaced or deleted.
+     */
+    @Nullable
+    Target targetOf(OutboxAddress address) {
+        String name = address.name();
+        CatalogueState catalogue = recipients.catalogue();
+        GroupRow first = catalogue.first(GroupNames.setOf(name));
+        GroupRow row = catalogue.group(name);
+        RecipientBinding binding =
+                Objects.requireNonNullElse(state.bindingOf(GroupNames.setOf(name)), RecipientBinding.NONE);
+        if (first == null
+                || row == null
+                || address.kind() != OutboxAddress.Kind.GROUP
+                || !isCurrent(state.origin().group(), ownCluster, catalogue)) {
+            return null;
+        }
+        boolean fits = binding.cluster() == recipients.clusterId()
+                ? binding.equals(bindingTo(first))
+                : !recipients.mayBeDeleted();
+        LeaderRoute route = fits ? recipients.routeTo(row) : null;
+        return route == null ? null : new Target(route, ownCluster, row.clusterId());
+    }
+
+    /** Returns whether a name still refers to the group with the given cluster ID. */
+    boolean isCurrent(String group, long cluster) {
+        return isCurrent(group, cluster, recipients.catalogue());
+    }
+
+    private static boolean isCurrent(String group, long cluster, CatalogueState catalogue) {
+        GroupRow row = catalogue.group(group);
+        return row != null && row.clusterId() == cluster;
+    }
+
+    /** Returns whether a batch is addressed to this group, and its sender has been neither replaced nor deleted. */
+    boolean accepts(MessageBatch batch) {
+        return batch.senderCluster() == 0
+                || (batch.recipientCluster() == ownCluster && isCurrent(batch.senderName(), batch.senderCluster()));
+    }
+
+    /**
+     * Runs {@code next} once the record of another group is up to date, so that a message returned to that group cannot
+     * reach a later group of the same name. Thread-safe.
+     */
+    void bind(String group, long deadlineNanos, Reply<?> reply, Runnable next) {
+        String name = GroupNames.setOf(group);
+        if (mayHaveMissedDeletion(name)) {
+            recipients.catchUp(ReplyCallbacks.of(
+                    current -> correct(name, deadlineNanos, reply, next),
+                    failure -> reply.failed(ReplyCallbacks.refused(failure.text()))));
+        } else {
+            correct(name, deadlineNanos, reply, next);
+        }
+    }
+
+    /**
+     * Returns whether this host's catalogue may still list a deleted group whose messages an earlier leader has already
+     * returned. That group may still be running, and could return the messages again. A group that this host declares
+     * cannot have been deleted.
+     */
+    private boolean mayHaveMissedDeletion(String name) {
+        RecipientBinding binding = state.bindingOf(name);
+        GroupRow first = recipients.catalogue().first(name);
+        return state.mayHaveAbandoned()
+                && recipients.isCreatedAtRunTime(name, "")
+                && first != null
+                && (binding == null || binding.group() > first.id());
+    }
+
+    private void correct(String name, long deadlineNanos, Reply<?> reply, Runnable next) {
+        CatalogueState catalogue = recipients.catalogue();
+        EffectEntry entry = recipients.mayBeDeleted() && catalogue.has(name) ? correction(name, catalogue) : null;
+        if (entry == null) {
+            next.run();
+        } else if (awaitsRestore(name, catalogue) && !mayForget(name)) {
+            reply.failed(ReplyCallbacks.refused(
+                    "\"" + state.origin().group() + "\" still has messages for an earlier group named \"" + name
+                            + "\"; have them returned with `cluster effects --accept-gaps`"));
+        } else {
+            proposals.propose(
+                    entry,
+                    deadlineNanos,
+                    ReplyCallbacks.onDone(reply, applied -> correct(name, deadlineNanos, reply, next)));
+        }
+    }
+
+    /** Returns whether this group was restored and the given recipient no longer exists. Thread-safe. */
+    boolean awaitsRestore(String group) {
+        return awaitsRestore(GroupNames.setOf(group), recipients.catalogue());
+    }
+
+    /** Logs that a batch's recipient was created or deleted, or fails if the recipient's record needs no change. */
+    void update(EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
+        String name = GroupNames.setOf(batch.address().name());
+        CatalogueState known = recipients.catalogue();
+        GroupRow first = known.first(name);
+        if (batch.address().kind() == OutboxAddress.Kind.GROUP && !batch.acceptsGap() && awaitsRestore(name, known)) {
+            reply.failed(ReplyCallbacks.refused(MessageGapTracker.RECIPIENT_GONE));
+            return;
+        } else if (batch.address().kind() == OutboxAddress.Kind.GROUP
+                || !recipients.mayBeDeleted()
+                || (first != null && !first.created() && !mayHaveMissedDeletion(name))) {
+            propose(correction(name, known), reply);
+            return;
+        }
+        // Catch up first, because this host may not know yet that the group was created or recreated.
+        recipients.catchUp(ReplyCallbacks.of(
+                current -> propose(
+                        !current.has(name) && isGone(name, batch, current)
+                                ? new EffectEntry.Abandon(name, RecipientBinding.NONE, batch.last())
+                                : correction(name, current),
+                        reply),
+                failure -> {
+                    if (mayHaveMissedDeletion(name)) {
+                        reply.failed(failure);
+                    } else {
+                        propose(correction(name, recipients.catalogue()), reply);
+                    }
+                }));
+    }
+
+    private boolean isGone(String name, EffectState.Batch batch, CatalogueState current) {
+        return current.deletions().declared().contains(name)
+                || recipients.isCreatedAtRunTime(
+                        name, MessagePayload.typeOf(batch.items().get(0).payload()));
+    }
+
+    private void propose(@Nullable EffectEntry entry, Reply<DeliveryReceipt> reply) {
+        if (entry == null) {
+            reply.failed(ReplyCallbacks.refused("the hosts have no such group; declare, create or restore it"));
+        } else {
+            proposals.propose(entry, ReplyCallbacks.onDone(reply, applied -> reply.done(DeliveryReceipt.NONE)));
+        }
+    }
+
+    /**
+     * Returns the entry that corrects a recipient's record, or null if the record is correct or this catalogue is too
+     * old to tell.
+     */
+    private @Nullable EffectEntry correction(String name, CatalogueState catalogue) {
+        RecipientBinding binding = state.bindingOf(name);
+        GroupRow first = catalogue.first(name);
+        if (binding != null && isOfEarlierHosts(binding, first, catalogue)) {
+            return new EffectEntry.Bind(
+                    name, 0, new RecipientBinding(~binding.cluster(), binding.group(), binding.senderCluster()));
+        }
+        if (binding != null && hasLostRecipient(name, binding, catalogue)) {
+            return new EffectEntry.Abandon(name, binding, EffectId.NONE);
+        }
+        if (first == null) {
+            return null;
+        }
+        int shards = catalogue.shards().getOrDefault(name, 0);
+        if (recipients.mayBeDeleted()) {
+            boolean isCurrent = binding != null
+                    && binding.cluster() == recipients.clusterId()
+                    && (binding.group() > first.id() || binding.equals(bindingTo(first)));
+            return isCurrent ? null : new EffectEntry.Bind(name, shards, bindingTo(first));
+        }
+        return binding == null ? new EffectEntry.Resolve(name, shards) : null;
+    }
+
+    /**
+     * Returns whether a binding was made in an earlier cluster with the same cluster ID. Hosts that are bootstrapped
+     * again from the same member list get the same cluster ID, but number their groups from the beginning. This host
+     * knows all groups that existed before this group's restore, so an inherited group ID that is too high must come
+     * from the earlier cluster.
+     */
+    private boolean isOfEarlierHosts(RecipientBinding binding, @Nullable GroupRow first, CatalogueState catalogue) {
+        return binding.cluster() == recipients.clusterId()
+                && binding.senderCluster() != ownCluster
+                && (first == null ? binding.group() >= catalogue.nextGroup() : binding.group() > first.id());
+    }
+
+    private RecipientBinding bindingTo(GroupRow first) {
+        return new RecipientBinding(recipients.clusterId(), first.id(), ownCluster);
+    }
+
+    /** Returns whether the binding may have been made before this group was restored or recovered. */
+    private boolean isInherited(RecipientBinding binding, CatalogueState catalogue) {
+        return binding.equals(RecipientBinding.NONE)
+                ? isRestored(catalogue.group(state.origin().group()))
+                : binding.senderCluster() != ownCluster;
+    }
+
+    private static boolean isRestored(@Nullable GroupRow row) {
+        return row != null && row.isRestored();
+    }
+
+    /**
+     * Returns whether the group that a name was bound to has been deleted. A restored sender continues with a restored
+     * recipient of the same name: both may come from one backup, and otherwise the recipient detects a gap.
+     */
+    private boolean hasLostRecipient(String name, RecipientBinding binding, CatalogueState catalogue) {
+        GroupRow first = catalogue.first(name);
+        if (binding.equals(RecipientBinding.NONE)) {
+            return first == null && catalogue.deletions().declared().contains(name);
+        } else if (binding.cluster() != recipients.clusterId()) {
+            return first == null;
+        } else if (first == null) {
+            return catalogue.nextGroup() > binding.group();
+        }
+        // A single shard may be restored into a newer set, and must keep its messages to itself.
+        String own = state.origin().group();
+        boolean isOwnSet = GroupNames.setOf(own).equals(name) && isCurrent(own, ownCluster, catalogue);
+        return first.id() > binding.group() && !(isInherited(binding, catalogue) && (isRestored(first) || isOwnSet));
+    }
+
+    private boolean awaitsRestore(String name, CatalogueState catalogue) {
+        RecipientBinding binding = state.bindingOf(name);
+        return binding != null && isInherited(binding, catalogue) && hasLostRecipient(name, binding, catalogue);
+    }
+
+    /**
+     * Returns whether this host knows of at least the given number of deletions, and the group has logged all
+     * corrections that {@link #sweep} makes for them. Thread-safe.
+     */
+    public boolean hasSwept(long deleted) {
+        CatalogueState catalogue = recipients.catalogue();
+        return catalogue.deleted() >= deleted
+                && state.recipients().stream().noneMatch(name -> {
+                    RecipientBinding binding = state.bindingOf(name);
+                    return binding != null
+                            && hasLostRecipient(name, binding, catalogue)
+                            && !awaitsRestore(name, catalogue);
+                });
+    }
+
+    /**
+     * Removes the records of deleted recipients, including those without pending messages. Otherwise the first message
+     * to a new group of the same name would be returned.
+     */
+    void sweep(Runnable again) {
+        CatalogueState catalogue = recipients.catalogue();
+        if (sweeping || swept == catalogue.deleted() || !recipients.mayBeDeleted()) {
+            return;
+        }
+        List<EffectEntry> corrections = state.recipients().stream()
+                .filter(name -> !awaitsRestore(name, catalogue) || mayForget(name))
+                .flatMap(name -> Stream.ofNullable(correction(name, catalogue)))
+                .limit(MAX_CORRECTIONS)
+                .toList();
+        if (corrections.isEmpty()) {
+            swept = catalogue.deleted();
+            return;
+        }
+        sweeping = true;
+        Runnable end = () -> {
+            sweeping = false;
+            again.run();
+        };
+        corrections.stream().skip(1).forEach(entry -> proposals.propose(entry, ReplyCallbacks.ignored()));
+        proposals.propose(
+                corrections.get(0),
+                worker.<@Nullable Object>reply(
+                        applied -> end.run(),
+                        failure -> worker.schedule(end, proposals.timing().tickNanos())));
+    }
+
+    /**
+     * Returns whether a deleted recipient's record may be removed. A record from another cluster is kept for a later
+     * restore of the recipient, and any group of that name receives the messages.
+     */
+    private boolean mayForget(String name) {
+        RecipientBinding binding = state.bindingOf(name);
+        return binding != null
+                && (binding.equals(RecipientBinding.NONE) || binding.cluster() == recipients.clusterId())
+                && !state.hasPendingMessages(name);
+    }
+}

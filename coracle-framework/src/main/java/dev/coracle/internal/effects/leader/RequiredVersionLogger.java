@@ -1,0 +1,198 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.version.GroupVersions;
+import dev.coracle.internal.version.VersionGate;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies the version that the cluster requires into a group's own log, where {@code apply} can depend on it: the application version on
+ * hosts, and the switches to levels 8 and 9. Thread-safe, except for {@link #advance}.
+ */
+public final class RequiredVersionLogger {
+    private final EffectState state;
+    private final Supplier<CompatibilityVersion> logged;
+    private final GroupVersions versions;
+    private final VersionGate gate;
+    private final EffectProposer proposals;
+    private final EffectThread worker;
+    private final PrerequisiteEntryGate upToDate;
+
+    /**
+     * The highest application version that this group's log may need to record; 0 for a standalone member, whose log
+     * already has the required version.
+     */
+    private final int ownApplication;
+
+    /** True if a release below level 8 may have run in the cluster, so that only an operator may raise the level. */
+    private volatile boolean awaitsOperator;
+
+    private volatile boolean advancing;
+
+    /**
+     * The highest application version that a command has needed. The command's sender has seen the cluster require that
+     * version, even if this host has not applied the requirement yet.
+     */
+    private final AtomicInteger neededApplication = new AtomicInteger();
+
+    /**
+     * Creates the component for one group.
+     *
+     * @param logged supplies the version that the group's applied entries require
+     */
+    public RequiredVersionLogger(
+            EffectState state,
+            MemberConfiguration<?, ?, ?> settings,
+            Supplier<CompatibilityVersion> logged,
+            GroupVersions versions,
+            VersionGate gate,
+            EffectProposer proposals,
+            RequestTimer timer,
+            EffectThread worker) {
+        this.state = state;
+        this.logged = logged;
+        this.versions = versions;
+        this.gate = gate;
+        this.proposals = proposals;
+        this.worker = worker;
+        ownApplication = settings.group.isEmpty() ? 0 : settings.applicationVersion;
+        upToDate = new PrerequisiteEntryGate(
+                proposals,
+                timer,
+                "logged the required version",
+                () -> !lacksApplication() && nextSwitch() == null,
+                this::logNext);
+    }
+
+    private boolean lacksApplication() {
+        int known = logged.get().application();
+        return known < ownApplication && known < requiredApplication();
+    }
+
+    private int requiredApplication() {
+        return Math.max(neededApplication.get(), gate.required().application());
+    }
+
+    /** Returns the entry that switches the group to the level that the cluster requires, or null if none is needed. */
+    private @Nullable EffectEntry nextSwitch() {
+        if (!state.isUsed() || state.isNormalizing()) {
+            return null;
+        }
+        CompatibilityVersion required = gate.required();
+        if (required.covers(CompatibilityVersion.NORMALIZED_EFFECTS)) {
+            return new EffectEntry.StartNormalizing();
+        }
+        return !state.isRecording() && required.covers(CompatibilityVersion.RECORDED_EFFECTS)
+                ? new EffectEntry.StartRecording()
+                : null;
+    }
+
+    private void logNext(long deadlineNanos, Reply<@Nullable Object> reply) {
+        EffectEntry entry = nextSwitch();
+        if (entry != null) {
+            proposals.propose(entry, deadlineNanos, reply);
+        } else {
+            proposals.require(
+                    logged.get().max(new CompatibilityVersion(0, requiredApplication())), deadlineNanos, reply);
+        }
+    }
+
+    /**
+     * Runs {@code next} once the group's log has the required version. Otherwise fails {@code reply} with an outcome
+     * that says that the request was not applied.
+     */
+    void await(long deadlineNanos, Reply<?> reply, Runnable next) {
+        upToDate.await(deadlineNanos, reply, next);
+    }
+
+    /**
+     * Runs {@code next} once the group's log has the version that a command needs. Otherwise fails {@code reply} with
+     * an outcome that says that the command was not applied.
+     */
+    void await(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        int application = Math.min(needed.application(), ownApplication);
+        if (application <= logged.get().application()) {
+            await(deadlineNanos, reply, next);
+            return;
+        }
+        neededApplication.accumulateAndGet(application, Math::max);
+        await(deadlineNanos, reply, () -> {
+            if (application <= logged.get().application()) {
+                next.run();
+            } else {
+                // The command joined a round that was already ending. Fail it so that its sender retries.
+                reply.failed(ReplyCallbacks.failure(
+                        Failure.Kind.NO_LEADER, "the leader has not logged the required version yet"));
+            }
+        });
+    }
+
+    /** Tries to make a new cluster require the level of its founders, and then runs {@code next} in any case. */
+    void raiseIfNew(Runnable next) {
+        if (awaitsOperator || gate.required().covers(CompatibilityVersion.RECORDED_EFFECTS)) {
+            next.run();
+            return;
+        }
+        MemberTiming timing = proposals.timing();
+        versions.askFounders(founded -> {
+            awaitsOperator = founded.filter(CompatibilityVersion::isNone).isPresent();
+            if (founded.isPresent() && !founded.get().isNone()) {
+                raise(
+                        founded.get(),
+                        timing.nanoTime() + Math.min(3 * timing.electionNanos(), timing.requestNanos() / 3),
+                        next);
+            } else {
+                next.run();
+            }
+        });
+    }
+
+    /** Retries until the deadline, because a founder that has responded may not have finished its first start. */
+    private void raise(CompatibilityVersion version, long deadlineNanos, Runnable next) {
+        long pauseNanos = proposals.timing().tickNanos();
+        gate.pass(
+                version,
+                deadlineNanos,
+                ReplyCallbacks.of(none -> {}, failure -> {
+                    if (failure.kind() == Failure.Kind.REFUSED_TRANSFER
+                            && deadlineNanos - proposals.timing().nanoTime() > pauseNanos) {
+                        worker.schedule(() -> raise(version, deadlineNanos, next), pauseNanos);
+                    } else {
+                        next.run();
+                    }
+                }),
+                next);
+    }
+
+    /** Returns whether {@link #advance} has work to do. */
+    boolean hasWork() {
+        return !advancing && state.isUsed() && (!upToDate.isDone() || (!state.isRecording() && !awaitsOperator));
+    }
+
+    /** Makes one attempt to log the required version without waiting for a request. Called on the leader's worker. */
+    void advance(Runnable again) {
+        if (hasWork()) {
+            advancing = true;
+            Runnable rest = () -> worker.schedule(
+                    () -> {
+                        advancing = false;
+                        again.run();
+                    },
+                    proposals.timing().electionNanos());
+            raiseIfNew(() -> await(
+                    proposals.timing().requestDeadlineNanos(),
+                    ReplyCallbacks.of(none -> {}, failure -> rest.run()),
+                    rest));
+        }
+    }
+}

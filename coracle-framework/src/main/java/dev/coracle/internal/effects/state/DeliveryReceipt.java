@@ -1,0 +1,23 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+
+/**
+ * A receiver's confirmation of all effects up to and including an ID.
+ *
+ * @param mark the {@linkplain BackupBarriers backup mark} of a receiving group; 0 for a publisher
+ */
+public record DeliveryReceipt(EffectId last, long mark) {
+    public static final DeliveryReceipt NONE = new DeliveryReceipt(EffectId.NONE, 0);
+
+    public ByteWriter write(ByteWriter out) {
+        return PendingEffect.writeId(last, out).int64(mark);
+    }
+
+    public static DeliveryReceipt read(ByteReader in) throws MalformedException {
+        return new DeliveryReceipt(PendingEffect.readId(in), in.int64("mark"));
+    }
+}

@@ -1,0 +1,432 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.EntryInfo;
+import dev.coracle.StateMachine;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.Returned;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.EffectHandler;
+import dev.coracle.raft.Check;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies the log entries about effects. The outcome depends only on the log, and not on this member's settings or
+ * clock.
+ */
+public final class EffectEntryApplier<C, R extends @Nullable Object> implements EffectHandler<C, R> {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private final EffectState state = new EffectState();
+    private final Codec<C> codec;
+    private final MemberLogger log;
+    private final IdempotentCommandApplier<R> keys;
+    private final UnaryOperator<String> names;
+    private final EffectMismatchDetector detector;
+
+    /** The state machine, if its commands have effects; otherwise null. */
+    private final @Nullable ActiveStateMachine<C, R> active;
+
+    /**
+     * Whether the state machine has effects, and its settings say that it has had them since the cluster's first
+     * command.
+     */
+    private final boolean activeFromStart;
+
+    private long term;
+
+    /** Whether the state machine has applied a command or restored a snapshot. */
+    private volatile boolean hasHistory;
+
+    public EffectEntryApplier(MemberConfiguration<C, R, ?> settings) {
+        this(settings, MatchedDigestStore.NONE);
+    }
+
+    public EffectEntryApplier(MemberConfiguration<C, R, ?> settings, MatchedDigestStore agreements) {
+        detector = new EffectMismatchDetector(state, settings.applicationVersion, settings.group, agreements);
+        codec = settings.commands;
+        log = new MemberLogger(settings.group);
+        keys = new IdempotentCommandApplier<>(state, settings.results, log);
+        names = settings.names;
+        active = settings.machine instanceof ActiveStateMachine<C, R> machine ? machine : null;
+        activeFromStart = active != null && settings.effectsSince == 0;
+    }
+
+    public EffectState state() {
+        return state;
+    }
+
+    public EffectMismatchDetector detector() {
+        return detector;
+    }
+
+    /** Returns whether the state machine has applied a command or restored a snapshot. Thread-safe. */
+    public boolean hasHistory() {
+        return hasHistory;
+    }
+
+    @Override
+    public MemberLogger log() {
+        return log;
+    }
+
+    @Override
+    public void onEntry(long entryTerm) {
+        term = entryTerm;
+    }
+
+    @Override
+    public void afterEntry(long index) {
+        if (state.used) {
+            state.appliedIndex = index;
+        }
+        if (state.digests.isEntryTouched()) {
+            boolean isNews;
+            synchronized (state) {
+                isNews = state.digests.endEntry(index);
+            }
+            if (isNews) {
+                state.onUnrecorded.run();
+            }
+        }
+    }
+
+    @Override
+    public void beforeCommand(EntryInfo entry) {
+        if (!hasHistory) {
+            hasHistory = true;
+            requireFittingMachine();
+        }
+        if (state.closure.untilMillis() != 0 && state.isClosed(millisOf(entry))) {
+            throw new CommandRefusedException(EffectState.CLOSED);
+        }
+    }
+
+    private void requireFittingMachine() {
+        if (active == null && state.origin.active()) {
+            throw new MismatchException(
+                    "state machine: it is no ActiveStateMachine, but the commands of its cluster have effects."
+                            + " Start the version of the application that has them");
+        }
+        if (hasHistory && activeFromStart && !state.origin.active()) {
+            throw new MismatchException(
+                    names.apply("effectsSince") + ": is missing, but this cluster has run without effects."
+                            + " Raise " + names.apply("applicationVersion") + ", and set " + names.apply("effectsSince")
+                            + " to that version, so that effects begin when all members have it");
+        }
+    }
+
+    @Override
+    public R run(StateMachine<C, R> machine, C command, EntryInfo entry) {
+        if (active == null) {
+            return machine.apply(command, entry);
+        }
+        EffectRecorder<C> recorder = new EffectRecorder<>(state, codec, entry, term);
+        try {
+            R result = machine.apply(command, entry.withEffects(recorder));
+            recorder.commit();
+            return result;
+        } finally {
+            recorder.close();
+        }
+    }
+
+    @Override
+    public @Nullable Object apply(EntryInfo entry, byte[] data, Commands<R> commands) {
+        Object result = null;
+        try {
+            EffectEntry decoded = EffectEntry.decode(data);
+            if (decoded instanceof EffectEntry.Keyed keyed) {
+                result = keys.apply(entry, term, keyed, commands);
+            } else if (decoded instanceof EffectEntry.Receive message) {
+                result = receive(entry, message, commands);
+            } else if (decoded instanceof EffectEntry.Fire || decoded instanceof EffectEntry.FireTimer) {
+                result = fire(entry, decoded, commands);
+            } else if (decoded instanceof EffectEntry.Digest digest) {
+                compare(digest, entry.index());
+            } else if (decoded instanceof EffectEntry.StartRecording
+                    || decoded instanceof EffectEntry.StartNormalizing) {
+                detector.start();
+                synchronized (state) {
+                    state.digests.start(entry.index());
+                    state.used = true;
+                    if (decoded instanceof EffectEntry.StartNormalizing) {
+                        state.normalizing = true;
+                    }
+                }
+            } else {
+                change(entry, decoded);
+                requireFittingMachine();
+            }
+        } catch (MalformedException e) {
+            throw Check.fail("entry %d cannot be read: %s", entry.index(), e.getMessage());
+        }
+        state.changed();
+        return result;
+    }
+
+    private void compare(EffectEntry.Digest entry, long index) {
+        if (state.digests.isNext(entry)) {
+            // Check the digest first, because a leader carries out the effects as soon as they count as recorded.
+            detector.onDigest(entry, index, state.digests.agreesWith(entry));
+            synchronized (state) {
+                state.digests.recordTo(entry.last());
+            }
+        }
+    }
+
+    private void change(EntryInfo info, EffectEntry entry) throws MalformedException {
+        long index = info.index();
+        synchronized (state) {
+            EffectOrigin origin = state.origin;
+            if (entry instanceof EffectEntry.Begin begin) {
+                begin(begin, origin);
+            } else if (entry instanceof EffectEntry.ExpireKeys expire) {
+                keys.expire(millisOf(info), expire.limit());
+            } else if (!origin.hasBegun()) {
+                LOG.debug("entry {} has no effect, since effects have not begun", index);
+            } else if (entry instanceof EffectEntry.Acknowledge acknowledge) {
+                state.marks.raise(acknowledge.mark(), index);
+                acknowledge.ids().forEach(state.outboxes::acknowledge);
+            } else if (entry instanceof EffectEntry.Resolve resolve) {
+                state.outboxes.resolve(resolve.recipient(), resolve.shards());
+            } else if (entry instanceof EffectEntry.Bind bind) {
+                state.outboxes.resolve(bind.recipient(), bind.shards());
+                state.outboxes.bind(bind.recipient(), bind.binding());
+            } else if (entry instanceof EffectEntry.Abandon abandon) {
+                abandon(info, abandon);
+            } else if (entry instanceof EffectEntry.CloseGroup close) {
+                state.closure = close;
+            } else if (entry instanceof EffectEntry.CloseGap gap) {
+                state.marks.raise(gap.received().mark(), index);
+                if (new EffectId(term, index, 0).isAfter(gap.received().last())) {
+                    state.outboxes.closeGap(gap);
+                }
+            } else if (entry instanceof EffectEntry.Release release) {
+                state.origin = new EffectOrigin(origin.identity(), origin.group(), origin.active(), release.cluster());
+            } else {
+                Outbox outbox =
+                        state.outboxes.all().get(OutboxAddress.ofGroup(((EffectEntry.AcceptGap) entry).group()));
+                if (outbox != null) {
+                    outbox.acceptGap();
+                }
+            }
+        }
+    }
+
+    /**
+     * Returns the pending messages for a missing recipient to this group. Each message becomes a timer, so that its
+     * return is applied as a separate command. Messages that were themselves returns are dropped.
+     */
+    private void abandon(EntryInfo entry, EffectEntry.Abandon abandon) throws MalformedException {
+        String reason = state.outboxes.recipients().containsKey(abandon.recipient())
+                ? MessagePayload.RECIPIENT_DELETED
+                : "there is no such group; create it first";
+        int position = 0;
+        for (PendingEffect item : state.outboxes.abandon(abandon.recipient(), abandon.binding(), abandon.last())) {
+            MessagePayload message = MessagePayload.decode(item.payload());
+            if (!message.isReturn()) {
+                state.mayHaveAbandoned = true;
+                EffectId id = new EffectId(term, entry.index(), position++);
+                byte[] payload = MessagePayload.returnOf(message.body(), abandon.recipient(), reason, 0)
+                        .encode();
+                state.timers.put(new PendingEffect(id, millisOf(entry), TimerNames.OF_RETURN + id, payload));
+                state.digests.add(EffectDigests.of('r', id.position(), abandon.recipient(), 0));
+            }
+        }
+    }
+
+    private void begin(EffectEntry.Begin begin, EffectOrigin before) {
+        boolean same = before.hasBegunAs(begin.group());
+        if (!same) {
+            state.pending().stream()
+                    .filter(each -> each.address().kind() != OutboxAddress.Kind.TOPIC)
+                    .forEach(each -> LOG.warn(
+                            "\"{}\" is a copy of \"{}\", and does not send that group's pending messages to \"{}\": {}",
+                            begin.group(),
+                            before.group(),
+                            each.address().name(),
+                            each.count()));
+            state.outboxes.dropMessages();
+            state.received.clear();
+        }
+        state.origin = new EffectOrigin(
+                same ? before.identity() : begin.identity(),
+                begin.group(),
+                before.active() || begin.active(),
+                before.active() ? before.publishingCluster() : begin.cluster());
+        state.used = true;
+    }
+
+    /** Fires a timer if the entry allows it, and returns whether a timer fired. */
+    private boolean fire(EntryInfo entry, EffectEntry fire, Commands<R> commands) throws MalformedException {
+        PendingEffect timer = takeTimer(fire, millisOf(entry));
+        if (timer == null) {
+            return false;
+        }
+        if (timer.name().startsWith(TimerNames.OF_RETURN)) {
+            takeReturn(entry, MessagePayload.decode(timer.payload()), commands);
+            return true;
+        }
+        try {
+            // Pass a copy, because the state machine may modify the bytes while a snapshot still has to write them.
+            commands.apply(entry, timer.payload().clone());
+        } catch (CommandRefusedException e) {
+            countRefusal(entry, timer, e);
+        }
+        return true;
+    }
+
+    private @Nullable PendingEffect takeTimer(EffectEntry fire, long nowMillis) {
+        synchronized (state) {
+            if (state.isClosed(nowMillis)) {
+                return null;
+            }
+            if (fire instanceof EffectEntry.FireTimer named) {
+                return named.dueMillis() <= nowMillis ? state.timers.take(named) : null;
+            }
+            return state.timers.takeDue(nowMillis);
+        }
+    }
+
+    /**
+     * Counts a refused timer. Refusals are logged at exponentially growing intervals, because an application may refuse
+     * timers routinely.
+     */
+    private void countRefusal(EntryInfo entry, PendingEffect timer, CommandRefusedException refusal) {
+        long count;
+        synchronized (state) {
+            count = ++state.refusedTimers;
+        }
+        if (Long.bitCount(count) == 1 || LOG.isDebugEnabled()) {
+            String text = (TimerNames.shown(timer.name()) + ": " + refusal.getMessage()).replaceAll("\\p{Cc}", " ");
+            LOG.info(
+                    "entry {} of \"{}\" refuses the timer {} ({} since the start)",
+                    entry.index(),
+                    state.origin.group(),
+                    text,
+                    count);
+        }
+    }
+
+    private DeliveryReceipt receive(EntryInfo entry, EffectEntry.Receive receive, Commands<R> commands)
+            throws MalformedException {
+        Check.that(state.origin.hasBegun(), "entry %d is a message, and effects have not begun", entry.index());
+        boolean isNext;
+        synchronized (state) {
+            state.marks.raise(receive.mark(), entry.index());
+            EffectId last = state.received.getOrDefault(receive.sender(), EffectId.NONE);
+            isNext = receive.id().isAfter(last)
+                    && !state.isClosed(millisOf(entry))
+                    && (receive.predecessor() == null || last.equals(receive.predecessor()));
+            if (isNext) {
+                state.received.put(receive.sender(), receive.id());
+            }
+        }
+        if (isNext) {
+            MessagePayload message = MessagePayload.decode(receive.message());
+            if (message.isReturn()) {
+                takeReturn(entry, message, commands);
+            } else if (!receive.refusal().isEmpty()) {
+                queueReturn(entry, receive.senderName(), message, receive.refusal());
+            } else {
+                try {
+                    commands.apply(entry, message.body());
+                } catch (CommandRefusedException e) {
+                    queueReturn(entry, receive.senderName(), message, e.getMessage());
+                }
+            }
+        }
+        return state.receiptFor(receive.sender());
+    }
+
+    /**
+     * Queues the return of a refused message to its sender. The sender's shard number serves as the key hash, so the
+     * return keeps its order among the messages to that shard.
+     */
+    private void queueReturn(EntryInfo entry, String sender, MessagePayload refused, String reason) {
+        long shard = GroupNames.numberOf(sender);
+        MessagePayload message =
+                MessagePayload.returnOf(refused.body(), GroupNames.setOf(state.origin.group()), reason, shard);
+        PendingEffect item =
+                new PendingEffect(new EffectId(term, entry.index(), 0), millisOf(entry), "", message.encode());
+        synchronized (state) {
+            state.outboxes.add(state.outboxes.addressOf(GroupNames.setOf(sender), shard), item);
+            state.digests.add(EffectDigests.of('r', 0, sender, 0));
+        }
+    }
+
+    private void takeReturn(EntryInfo entry, MessagePayload message, Commands<R> commands) throws MalformedException {
+        Returned returned = message.returned();
+        synchronized (state) {
+            state.returned++;
+            state.digests.add(0);
+        }
+        try {
+            Optional<byte[]> answer = commands.onReturned(
+                    entry,
+                    returned,
+                    () -> active == null
+                            ? Optional.empty()
+                            : active.onReturned(returned).map(codec::encode));
+            if (answer.isPresent()) {
+                commands.apply(entry, answer.get());
+            } else {
+                warn(entry, returned, "onReturned has no command for it");
+            }
+        } catch (CommandRefusedException e) {
+            warn(entry, returned, "its return is refused too: " + e.getMessage());
+        }
+    }
+
+    private void warn(EntryInfo entry, Returned returned, String why) {
+        String text = (returned + "; " + why).replaceAll("\\p{Cc}", " ");
+        LOG.warn("entry {} of \"{}\" drops {}", entry.index(), state.origin.group(), text);
+    }
+
+    static long millisOf(EntryInfo entry) {
+        return entry.time().orElse(Instant.EPOCH).toEpochMilli();
+    }
+
+    /**
+     * Returns whether a snapshot may be taken. A snapshot from before effects were enabled could not be distinguished
+     * from one of an application that has run without effects.
+     */
+    @Override
+    public boolean mayPin() {
+        return (!activeFromStart || state.origin.active()) && detector.mayPin(state.recordedIndex());
+    }
+
+    @Override
+    public StateMachine.@Nullable PinnedState pin() {
+        return state.used ? state.pin() : null;
+    }
+
+    @Override
+    public void restore(@Nullable InputStream data) throws IOException {
+        Check.that(data != null || !state.used, "a snapshot without effects follows entries with effects");
+        if (data != null) {
+            state.clear();
+            state.restore(data);
+        }
+        if (state.isRecording()) {
+            detector.onRestore();
+        }
+        hasHistory = true;
+        requireFittingMachine();
+        state.replaced();
+    }
+}

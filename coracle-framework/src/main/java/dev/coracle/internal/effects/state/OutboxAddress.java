@@ -1,0 +1,41 @@
+package dev.coracle.internal.effects.state;
+
+import org.jspecify.annotations.Nullable;
+
+/** Identifies an outbox: a queue of pending events or messages. */
+public record OutboxAddress(Kind kind, String name) implements Comparable<OutboxAddress> {
+    /** The kind of outbox. The order of the constants is part of the log and snapshot formats. */
+    public enum Kind {
+        /** The events of a topic. */
+        TOPIC,
+        /** The messages to a group. */
+        GROUP,
+        /**
+         * The messages to a recipient, until the log records whether the recipient is a group or a set of shards, and
+         * how many shards it has.
+         */
+        UNRESOLVED;
+
+        static @Nullable Kind of(int number) {
+            return number < values().length ? values()[number] : null;
+        }
+
+        @SuppressWarnings("EnumOrdinal") // The order of the constants is part of the formats.
+        int number() {
+            return ordinal();
+        }
+    }
+
+    public static OutboxAddress ofTopic(String name) {
+        return new OutboxAddress(Kind.TOPIC, name);
+    }
+
+    public static OutboxAddress ofGroup(String name) {
+        return new OutboxAddress(Kind.GROUP, name);
+    }
+
+    @Override
+    public int compareTo(OutboxAddress other) {
+        return kind != other.kind ? kind.compareTo(other.kind) : name.compareTo(other.name);
+    }
+}

@@ -1,0 +1,106 @@
+package dev.coracle.internal.hosts;
+
+import dev.coracle.DeletionReport;
+import dev.coracle.effects.GapReport;
+import dev.coracle.internal.backup.RestoreStep;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.effects.leader.EffectReportCodec;
+import dev.coracle.internal.hosts.admin.GroupAdmin;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.ReceiverIdCheck;
+import dev.coracle.internal.rpc.RecoverGroupResponse;
+import dev.coracle.node.Clock;
+import dev.coracle.node.Reply;
+import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.util.concurrent.TimeUnit;
+
+/** Handles the calls that create, delete, repair, recover and restore groups. */
+record GroupAdminCallHandler(long host, GroupAdmin admin, Clock clock) {
+    private static final long MAX_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    void addTo(HostCallDispatcher table) {
+        table.on(CallKind.CREATE_GROUP, this::create);
+        table.on(CallKind.DELETE_GROUP, this::delete);
+        table.on(CallKind.RECOVER_GROUP, this::recover);
+        table.on(CallKind.REPAIR_REPLICA, this::repair);
+        table.on(CallKind.REPLICA_FACTS, this::sendFacts);
+        table.on(CallKind.RESTORE, this::restore);
+        table.on(CallKind.GAPS, this::findGaps);
+    }
+
+    private void create(ByteReader in, Responder responder) throws MalformedException {
+        admin.creator()
+                .create(in.text("group"), in.text("type"), deadline(in), HostCallDispatcher.confirming(responder));
+    }
+
+    private void delete(ByteReader in, Responder responder) throws MalformedException {
+        Reply<DeletionReport> reply = HostCallDispatcher.answering(responder, EffectReportCodec::encode);
+        admin.deleter().delete(in.text("group"), deadline(in), reply);
+    }
+
+    private void findGaps(ByteReader in, Responder responder) throws MalformedException {
+        Reply<GapReport> reply = HostCallDispatcher.answering(responder, EffectReportCodec::encode);
+        admin.gaps().find(in.bool("accepts"), deadline(in), reply);
+    }
+
+    private void recover(ByteReader in, Responder responder) throws MalformedException {
+        admin.recoverer()
+                .recover(
+                        in.text("group"),
+                        in.bool("dryRun"),
+                        deadline(in),
+                        HostCallDispatcher.answering(responder, RecoverGroupResponse::encode));
+    }
+
+    private void repair(ByteReader in, Responder responder) throws MalformedException {
+        String group = in.text("group");
+        long deadlineNanos = deadline(in);
+        if (ReceiverIdCheck.accepts(in, host, responder)) {
+            admin.repair().repair(group, deadlineNanos, HostCallDispatcher.confirming(responder));
+        }
+    }
+
+    private void sendFacts(ByteReader in, Responder responder) throws MalformedException {
+        String group = in.text("group");
+        long waitNanos = deadline(in) - clock.nanoTime();
+        if (ReceiverIdCheck.accepts(in, host, responder)) {
+            var unused = admin.survivors()
+                    .factsOf(group, Math.max(0, waitNanos))
+                    .thenAccept(facts -> responder.answer(facts.encode()));
+        }
+    }
+
+    private void restore(ByteReader in, Responder responder) throws MalformedException {
+        RestoreStep step = RestoreStep.read(in);
+        Reply<VoidResult> done = HostCallDispatcher.confirming(responder);
+        if (!ReceiverIdCheck.accepts(in, host, responder)) {
+            return;
+        }
+        try {
+            if (step == RestoreStep.PLAN) {
+                admin.restores()
+                        .plan(
+                                RestoreStep.Request.read(in),
+                                deadline(in),
+                                HostCallDispatcher.answering(responder, CatalogueCommand.CODEC::encode));
+            } else if (step == RestoreStep.TERMS) {
+                responder.answer(admin.survivors().terms());
+            } else if (step != RestoreStep.COMMIT) {
+                admin.seeds().handle(step, in, done);
+            } else if (CatalogueCommand.CODEC.decode(in.bytes("plan")) instanceof CatalogueCommand.Found plan) {
+                admin.restores().commit(plan, deadline(in), done);
+            } else {
+                throw new MalformedException("plan", "another command was found");
+            }
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException("restore", String.valueOf(e.getMessage()));
+        }
+    }
+
+    private long deadline(ByteReader in) throws MalformedException {
+        return clock.nanoTime() + Math.max(1, Math.min(in.int64("leftNanos"), MAX_NANOS));
+    }
+}

@@ -1,0 +1,92 @@
+package dev.coracle.internal.hosts;
+
+import dev.coracle.internal.backup.BackupSender;
+import dev.coracle.internal.backup.CatalogueReply;
+import dev.coracle.internal.backup.ConsistentBackupRequest;
+import dev.coracle.internal.backup.ConsistentBackupSender;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.replicas.ReplicaSlot;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Clock;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.text.Phrase;
+import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.util.concurrent.TimeUnit;
+
+/** Handles the calls with which clients read the catalogue and back up a host's groups. */
+record GroupBackupCallHandler(
+        RaftNodeHolder root,
+        GroupCatalogue catalogue,
+        ReplicaSet replicas,
+        BackupSender sender,
+        ConsistentBackupSender cuts,
+        Clock clock) {
+    private static final long MAX_READ_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    void addTo(HostCallDispatcher table) {
+        table.on(
+                CallKind.BACKUP,
+                (in, responder) -> responder.refuse(
+                        Phrase.IS_HOST.words() + " with many groups: take its backup with a HostClient"));
+        table.on(CallKind.CATALOGUE, this::sendCatalogue);
+        table.on(CallKind.KNOWN_CATALOGUE, (in, responder) -> sendKnownCatalogue(responder));
+        table.on(CallKind.GROUP_CUT, this::cut);
+        table.on(CallKind.GROUP_BACKUP, this::sendGroup);
+    }
+
+    private void cut(ByteReader in, Responder responder) throws MalformedException {
+        cuts.handle(
+                ConsistentBackupRequest.decode(in.rest()),
+                ReplyCallbacks.of(responder::answer, failure -> responder.refuse(failure.text())));
+    }
+
+    /**
+     * Sends the catalogue after a linearizable read. With a stale catalogue, a backup could miss a group that has
+     * acknowledged writes.
+     */
+    private void sendCatalogue(ByteReader in, Responder responder) throws MalformedException {
+        long leftNanos = in.int64("leftNanos");
+        boolean hasEffects = replicas.hasEffects() || (in.hasMore() && replicas.hasUnknownTypes());
+        if (hasEffects && !in.hasMore()) {
+            responder.refuse(
+                    "the groups have effects, and this tool would not back them up at one moment: use that of the hosts' version");
+            return;
+        }
+        boolean needsCut = hasEffects || (in.hasMore() && replicas.areChanging());
+        RaftNode node = root.get();
+        if (node == null) {
+            responder.refuse(root.notRunning().text());
+            return;
+        }
+        node.read(
+                clock.nanoTime() + Math.max(1, Math.min(leftNanos, MAX_READ_NANOS)),
+                ReplyCallbacks.of(
+                        index -> responder.answer(new CatalogueReply(catalogue.state(), needsCut).encode()),
+                        failure -> responder.refuse(failure.text())));
+    }
+
+    private void sendKnownCatalogue(Responder responder) {
+        RaftNode node = root.get();
+        if (node == null || !catalogue.state().hasAssignments()) {
+            responder.refuse("it knows no group that can serve without a majority of the hosts");
+        } else {
+            responder.answer(new ByteWriter()
+                    .int64(node.view().applied())
+                    .bytes(catalogue.state().forClients().encode())
+                    .toByteArray());
+        }
+    }
+
+    private void sendGroup(ByteReader in, Responder responder) throws MalformedException {
+        ReplicaSlot slot = replicas.slot(in.text("group"));
+        GroupEngine<?, ?, ?> replica = slot == null ? null : slot.serving();
+        sender.handle(replica == null ? null : replica.backups(), in, responder);
+    }
+}

@@ -1,0 +1,340 @@
+package dev.coracle.internal.hosts;
+
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.internal.backup.BackupSender;
+import dev.coracle.internal.backup.ConsistentBackupSender;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.hosts.admin.GroupAdmin;
+import dev.coracle.internal.hosts.replicas.HeapGauge;
+import dev.coracle.internal.hosts.replicas.HostHealth;
+import dev.coracle.internal.hosts.replicas.LocalHostProfiler;
+import dev.coracle.internal.hosts.replicas.ReplicaFactory;
+import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
+import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
+import dev.coracle.internal.hosts.replicas.SharedReplicaFiles;
+import dev.coracle.internal.hosts.root.HostPlacementServices;
+import dev.coracle.internal.hosts.root.LostReplicaReadinessGate;
+import dev.coracle.internal.hosts.root.ReplicaSurvey;
+import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
+import dev.coracle.internal.local.LateBoundNetwork;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.local.MemberStores;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.process.HostingHooks;
+import dev.coracle.internal.request.LeaderMembershipPolicy;
+import dev.coracle.internal.settings.HostBudgets;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.status.HostedGroupsStatus;
+import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.wal.WalOptions;
+import dev.coracle.wal.shared.HostStorage;
+import dev.coracle.wal.shared.SharedLogOptions;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Assembles the parts of a host other than its root group: the thread pools, the shared log and the replicas. Also
+ * stops them in order.
+ */
+final class HostAssembler implements HostingHooks {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private final MemberConfiguration<?, ?, ?> settings;
+    private final World world;
+    private final DeclaredGroups declared;
+    private final GroupCatalogue catalogue;
+    private final HostBudgets budgets;
+    private final Consumer<GroupEngine<?, ?, ?>> onReplicaStarted;
+    private final HostStorage storage;
+    private final World.Pools pools;
+
+    /** Completes once the replicas have been updated from the catalogue for the first time. */
+    private final CompletableFuture<VoidResult> following = new CompletableFuture<>();
+
+    /** The host's parts, or null until the root group is assembled. */
+    private volatile @Nullable Parts parts;
+
+    /**
+     * The parts of a host that are assembled together with its root group.
+     *
+     * @param joins whether the host was not yet a member when it started
+     */
+    record Parts(
+            GroupEngine<?, ?, ?> root,
+            MemberResources resources,
+            LateBoundNetwork network,
+            HostPlacementServices placement,
+            ReplicaSet replicas,
+            ReplicaStatusCollector reports,
+            HostHealth health,
+
+            BackupSender backups,
+            ConsistentBackupSender cuts,
+            GroupAdmin admin,
+            boolean joins) {}
+
+    HostAssembler(
+            MemberConfiguration<?, ?, ?> settings,
+            World world,
+            DeclaredGroups declared,
+            GroupCatalogue catalogue,
+            HostBudgets budgets,
+            Consumer<GroupEngine<?, ?, ?>> onReplicaStarted) {
+        this.settings = settings;
+        this.world = world;
+        this.declared = declared;
+        this.catalogue = catalogue;
+        this.budgets = budgets;
+        this.onReplicaStarted = onReplicaStarted;
+        Path path = Objects.requireNonNull(settings.dataDirectory);
+        WalOptions journal = WalOptions.DEFAULTS
+                .withSegmentBytes(settings.segmentBytes)
+                .withObserver(settings.storageObserver, world.clock());
+        pools = world.threads().share(String.valueOf(path.getFileName()), world.clock(), this::onPoolFailure);
+        storage = new HostStorage(
+                world.disk(),
+                path,
+                SharedLogOptions.of(journal, world.threads().heap().maxBytes()),
+                pools.diskHelpers());
+    }
+
+    /**
+     * Stops the host after a failure in a thread pool. Unwraps a {@link StorageException}, which the log's housekeeping
+     * has to wrap because it is checked.
+     */
+    private void onPoolFailure(Throwable thrown) {
+        Throwable cause =
+                thrown instanceof IllegalStateException && thrown.getCause() instanceof StorageException failed
+                        ? failed
+                        : thrown;
+        parts().resources().lifecycle.fail(cause);
+    }
+
+    /** Returns a copy of the world that uses the root group's threads. */
+    World rootWorld() {
+        return new World(world.clock(), world.disk(), world.random(), pools.forGroup("root", true), world.networks());
+    }
+
+    Parts parts() {
+        return Objects.requireNonNull(parts);
+    }
+
+    CompletableFuture<VoidResult> following() {
+        return following;
+    }
+
+    @Override
+    public MemberStores rootStores(StateMachine<?, ?> machine) {
+        return MemberStores.ofStreams(storage.snapshots(HostStorage.ROOT), machine, () -> {
+            LogStore log = storage.openLog(HostStorage.ROOT);
+            pools.start(log, parts().network().get()::flush);
+            return log;
+        });
+    }
+
+    @Override
+    public LeaderMembershipPolicy leaderRules() {
+        return new RootGroupMembershipPolicy(catalogue, () -> parts().placement());
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // The root group runs the catalogue.
+    public void assemble(
+            GroupEngine<?, ?, ?> root, MemberResources resources, DataDirectory directory, LateBoundNetwork network)
+            throws StartException, StorageException {
+        SharedReplicaFiles files =
+                new SharedReplicaFiles(world.disk(), directory, storage, declared.checkShapes(world.disk(), directory));
+        HeapGauge heap = new HeapGauge(world.threads());
+        LocalHostProfiler profile = new LocalHostProfiler(
+                root.node().id(),
+                settings.zone,
+                settings.leaderZone,
+                declared.replicas(),
+                declared.entries(),
+                () -> parts().replicas().own(),
+                files,
+                heap,
+                root.context().storage()::awaitsVote);
+        Map<String, Integer> replicaCounts = new TreeMap<>(declared.replicas());
+        replicaCounts.values().removeIf(count -> count == 0);
+        ReplicaStatusCollector reports = new ReplicaStatusCollector(resources.timer, world.clock());
+        ReplicaSurvey survey = new ReplicaSurvey(
+                root.node().id(),
+                deadlineNanos -> reports.ask(parts().replicas().own(), deadlineNanos)
+                        .thenApply(samples -> samples.stream()
+                                .map(ReplicaStatusSample::report)
+                                .toList()),
+                root.context().contacts(),
+                root.context().caller(),
+                resources.timing);
+        HostPlacementServices placement = new HostPlacementServices(
+                catalogue,
+                (GroupEngine<CatalogueCommand, String, ?>) root,
+                resources,
+                replicaCounts,
+                !(settings.zone + settings.leaderZone).isEmpty(),
+                profile::get,
+                profile::refineSizes,
+                survey);
+        ReplicaFactory factory = new ReplicaFactory(
+                settings, root, resources, network, placement, files, heap, pools, budgets, onReplicaStarted);
+        ReplicaSet replicas =
+                new ReplicaSet(root.node(), factory, files, declared, placement.editor(), placement::report);
+        LostReplicaReadinessGate copies = new LostReplicaReadinessGate(
+                settings.replaces,
+                root.replica()::membership,
+                placement,
+                survey,
+                directory,
+                resources,
+                settings.startTimeoutNanos());
+        // Wait until the root group's log is replayed, since only that shows which hosts were lost.
+        var unused = following.thenRun(() -> resources.worker.execute(copies::watch));
+        HostHealth health = new HostHealth(
+                root.node().id(),
+                catalogue::state,
+                copies,
+                placement,
+                replicas,
+                reports,
+                survey,
+                resources.timing,
+                settings.startTimeoutNanos());
+        ClusterFile file = directory.member();
+        parts = new Parts(
+                root,
+                resources,
+                network,
+                placement,
+                replicas,
+                reports,
+                health,
+                new BackupSender(root.backups(), world.clock(), resources.backupWorker),
+                new ConsistentBackupSender(
+                        replicas::cutSource, placement.editor().hold(), resources.timing, resources.backupWorker),
+                GroupAdmin.of(
+                        root.node(),
+                        file.clusterId(),
+                        placement.editor(),
+                        replicas,
+                        declared,
+                        files,
+                        resources.backupWorker,
+                        root.context().contacts(),
+                        root.context().caller(),
+                        root.context().random().nextLong()),
+                file.state() != ClusterFile.State.MEMBER && !file.isFirstMember());
+    }
+
+    @Override
+    public CallHandler calls(CallHandler root) {
+        Parts host = parts();
+        RaftNodeHolder node = host.root().node();
+        HostCallDispatcher table = new HostCallDispatcher(root);
+        new HostCallHandler(
+                        catalogue::state,
+                        node,
+                        host.root().view(),
+                        host.replicas(),
+                        host.reports(),
+                        host.placement().balancer(),
+                        world.clock())
+                .addTo(table);
+        new GroupAdminCallHandler(node.id(), host.admin(), world.clock()).addTo(table);
+        new PlacementCallHandler(
+                        host.placement().mover(),
+                        host.placement().requests(),
+                        host.placement().survey())
+                .addTo(table);
+        new GroupBackupCallHandler(node, catalogue, host.replicas(), host.backups(), host.cuts(), world.clock())
+                .addTo(table);
+        return table;
+    }
+
+    @Override
+    public void onMembership(Membership current) {
+        catalogue.follow(current.configuration());
+    }
+
+    @Override
+    public void onNodeStarted() {
+        parts().placement().start(this::follow);
+        parts().health().watchStart(parts().root().status(), parts().resources().worker);
+    }
+
+    /**
+     * Updates the replicas to a catalogue state. Stops the host instead if the state contradicts a declaration, since
+     * keys would be routed to the wrong shards.
+     */
+    private void follow(CatalogueState state) {
+        MemberLifecycle lifecycle = parts().resources().lifecycle;
+        String conflict = declared.conflict(state);
+        if (conflict != null) {
+            lifecycle.stop(new StopReason(
+                    StopReason.Kind.FAILED, conflict, new StartException(StartException.Kind.CONTRADICTION, conflict)));
+            return;
+        }
+        try {
+            parts().replicas().follow(state);
+            parts().admin().gaps().onState(state);
+            following.complete(VoidResult.DONE);
+        } catch (StorageException e) {
+            lifecycle.fail(e);
+        }
+    }
+
+    @Override
+    public HostedGroupsStatus groups() {
+        return parts().health();
+    }
+
+    @Override
+    public void stopGroups() {
+        try {
+            StopReason reason =
+                    Objects.requireNonNull(parts().resources().lifecycle.stopReason());
+            BlockingWaits.uninterruptibly(
+                    world.threads(),
+                    parts().replicas()
+                            .close(new StopReason(
+                                    StopReason.Kind.CLOSED, "its host has stopped: " + reason.text(), reason.cause())));
+        } finally {
+            parts().backups().close();
+            parts().cuts().close();
+            pools.close();
+        }
+    }
+
+    @Override
+    public void closeFiles() {
+        pools.close();
+        try {
+            storage.close();
+        } catch (StorageException e) {
+            LOG.warn("while stopping: {}", e.getMessage());
+        }
+    }
+}

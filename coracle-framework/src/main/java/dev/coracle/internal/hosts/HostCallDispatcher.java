@@ -1,0 +1,87 @@
+package dev.coracle.internal.hosts;
+
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.member.GroupCallDispatcher;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
+import dev.coracle.raft.RawNode;
+import dev.coracle.transport.grpc.CallHandler;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * Dispatches incoming calls by kind to the host's own handlers, and all other kinds to its root group. The handlers are
+ * registered before the port opens.
+ */
+final class HostCallDispatcher implements CallHandler {
+    interface Handler {
+        void handle(ByteReader request, Responder responder) throws MalformedException;
+    }
+
+    private final Map<CallKind, Handler> handlers = new EnumMap<>(CallKind.class);
+    private final CallHandler root;
+
+    HostCallDispatcher(CallHandler root) {
+        this.root = root;
+    }
+
+    void on(CallKind kind, Handler handler) {
+        if (handlers.putIfAbsent(kind, handler) != null) {
+            throw new IllegalStateException(kind + " already has a handler");
+        }
+    }
+
+    @Override
+    public void handle(long from, int kind, byte[] request, Responder responder) {
+        CallKind call = CallKind.of(kind);
+        Handler handler = handlers.get(call);
+        if (handler != null) {
+            try {
+                handler.handle(new ByteReader(request), responder);
+            } catch (MalformedException e) {
+                GroupCallDispatcher.refuse(kind, e, responder);
+            }
+        } else if (from == RawNode.NONE && call.isClientAccessToState()) {
+            // Refuse clients: only hosts may access the catalogue, whose commands create and drop replicas.
+            responder.refuse(Phrase.IS_HOST.words() + ", and the request names none of its groups. Use a HostClient");
+        } else {
+            root.handle(from, kind, request, responder);
+        }
+    }
+
+    @Override
+    public boolean isEssential(int kind) {
+        return root.isEssential(kind);
+    }
+
+    @Override
+    public long reservedRequestBytes() {
+        return root.reservedRequestBytes();
+    }
+
+    /**
+     * Returns a reply that sends the encoded result to the caller, or on failure tells it whether the request may have
+     * taken effect.
+     */
+    static <T> Reply<T> answering(Responder responder, Function<T, byte[]> encoder) {
+        return ReplyCallbacks.of(result -> responder.answer(encoder.apply(result)), failure -> {
+            if (failure.certainty() == Failure.Certainty.UNKNOWN) {
+                responder.unknown(ReplicaRow.namingHosts(failure.text()));
+            } else {
+                responder.refuse(ReplicaRow.namingHosts(failure.text()));
+            }
+        });
+    }
+
+    /** Returns a reply like that of {@link #answering}, for a request that has no result. */
+    static Reply<VoidResult> confirming(Responder responder) {
+        return answering(responder, done -> new byte[0]);
+    }
+}

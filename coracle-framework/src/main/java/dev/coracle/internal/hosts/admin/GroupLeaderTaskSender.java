@@ -1,0 +1,94 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends tasks from this host to the leaders of many groups, with limited concurrency. Used only on the root group's
+ * worker.
+ */
+record GroupLeaderTaskSender(CatalogueEditor editor, Function<GroupRow, @Nullable LeaderRoute> routes) {
+    private static final int MAX_OPEN = 64;
+
+    /**
+     * The time limit of one task in election timeouts, so that a leaderless group does not use up the time of the
+     * others.
+     */
+    private static final int MAX_ELECTION_TIMEOUTS = 5;
+
+    /** A task for a group's leader, with the callbacks that receive its outcome on the worker. */
+    record Request<T>(GroupRow group, LeaderTask<T> task, Consumer<T> onAnswer, Consumer<Failure> onFailure) {}
+
+    /**
+     * Sends all requests, and runs {@code next} when they have all completed, which is by the deadline at the latest.
+     */
+    <T> void sendAll(List<Request<T>> requests, long deadlineNanos, Runnable next) {
+        Iterator<Request<T>> waiting = requests.iterator();
+        int chains = Math.max(1, Math.min(MAX_OPEN, requests.size()));
+        AtomicInteger open = new AtomicInteger(chains);
+        for (int i = 0; i < chains; i++) {
+            sendNext(waiting, deadlineNanos, () -> {
+                if (open.decrementAndGet() == 0) {
+                    next.run();
+                }
+            });
+        }
+    }
+
+    private <T> void sendNext(Iterator<Request<T>> waiting, long deadlineNanos, Runnable end) {
+        if (!waiting.hasNext()) {
+            end.run();
+            return;
+        }
+        Request<T> request = waiting.next();
+        Consumer<Runnable> onWorker = outcome -> editor.schedule(
+                () -> {
+                    outcome.run();
+                    sendNext(waiting, deadlineNanos, end);
+                },
+                0);
+        Reply<T> reply = ReplyCallbacks.of(
+                answer -> onWorker.accept(() -> request.onAnswer.accept(answer)),
+                failure -> onWorker.accept(() -> request.onFailure.accept(failure)));
+        long nowNanos = editor.timing().nanoTime();
+        send(
+                request,
+                nowNanos
+                        + Math.min(
+                                deadlineNanos - nowNanos,
+                                MAX_ELECTION_TIMEOUTS * editor.timing().electionNanos()),
+                reply);
+    }
+
+    private <T> void send(Request<T> request, long deadlineNanos, Reply<T> reply) {
+        LeaderRoute route = routes.apply(request.group);
+        if (route != null) {
+            new RetryingRequest<>(route, request.task, deadlineNanos, reply).begin();
+        } else if (editor.state().group(request.group.name()) != null
+                && deadlineNanos - editor.timing().nanoTime() > 0) {
+            // Retry shortly: this host has not processed the group's creation yet.
+            editor.schedule(
+                    () -> send(request, deadlineNanos, reply), editor.timing().tickNanos() / 10);
+        } else {
+            reply.failed(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, "the group has been deleted"));
+        }
+    }
+
+    /** Returns the time at which {@code 1/divisor} of the time remaining until the deadline will have passed. */
+    long partOf(long deadlineNanos, int divisor) {
+        long nowNanos = editor.timing().nanoTime();
+        return nowNanos + (deadlineNanos - nowNanos) / divisor;
+    }
+}

@@ -1,0 +1,119 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.effects.GapReport;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.node.Reply;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a {@link MessageGapSearch} on request. After a restore or a recovery, the root group's leader also runs it
+ * automatically until no gap is left.
+ */
+public final class MessageGapMonitor {
+    /**
+     * The number of searches that must find nothing. The second one covers messages that were in flight during the
+     * first.
+     */
+    private static final int CLEAN_SEARCHES = 2;
+
+    private static final int MAX_PAUSE_ELECTION_TIMEOUTS = 16;
+
+    private final CatalogueEditor editor;
+    private final GroupLeaderTaskSender leaders;
+    private final BooleanSupplier hasEffects;
+    private final BooleanSupplier leads;
+
+    /** Whether the whole cluster was restored from backups, which may be from different points in time. */
+    private final boolean allRestored;
+
+    // Used only on the root group's worker.
+    private @Nullable CatalogueState followed;
+    private int searchesLeft;
+    private int pause;
+
+    /** Incremented at each restore, to end the chain of searches that an earlier restore started. */
+    private long generation;
+
+    MessageGapMonitor(
+            CatalogueEditor editor,
+            GroupLeaderTaskSender leaders,
+            BooleanSupplier hasEffects,
+            BooleanSupplier leads,
+            boolean allRestored) {
+        this.editor = editor;
+        this.leaders = leaders;
+        this.hasEffects = hasEffects;
+        this.leads = leads;
+        this.allRestored = allRestored;
+    }
+
+    /** Searches for message gaps between all groups, and accepts them if {@code accepts} is true. Thread-safe. */
+    public void find(boolean accepts, long deadlineNanos, Reply<GapReport> reply) {
+        Reply<GapReport> bounded = editor.bounded(deadlineNanos, reply);
+        long endNanos = deadlineNanos - (deadlineNanos - editor.timing().nanoTime()) / 10;
+        editor.catchUp(
+                leaders.partOf(deadlineNanos, 2),
+                ReplyCallbacks.onDone(bounded, state -> search(state, accepts).run(accepts, endNanos, bounded::done)));
+    }
+
+    /**
+     * Creates a search over the given catalogue state.
+     *
+     * @param ofAll whether to also compare groups that were not restored, between which changed application code can
+     *     leave a gap
+     */
+    private MessageGapSearch search(CatalogueState state, boolean ofAll) {
+        boolean sends = hasEffects.getAsBoolean();
+        return new MessageGapSearch(leaders, state, row -> sends && (ofAll || allRestored || row.isRestored()));
+    }
+
+    /**
+     * Schedules searches if a group was newly restored. Called on the root group's worker with each catalogue state.
+     */
+    public void onState(CatalogueState state) {
+        CatalogueState before = Objects.requireNonNullElse(followed, CatalogueState.EMPTY);
+        if ((followed == null && allRestored)
+                || state.groups().changedSince(before.groups()).stream()
+                        .anyMatch(name -> isNewlyRestored(before.group(name), state.group(name)))) {
+            searchesLeft = CLEAN_SEARCHES;
+            pause = 1;
+            searchLater(++generation);
+        }
+        followed = state;
+    }
+
+    private static boolean isNewlyRestored(@Nullable GroupRow old, @Nullable GroupRow row) {
+        return row != null && row.isRestored() && (old == null || old.clusterId() != row.clusterId());
+    }
+
+    private void searchLater(long own) {
+        editor.schedule(() -> searchIfLeading(own), pause * editor.timing().electionNanos());
+        pause = Math.min(2 * pause, MAX_PAUSE_ELECTION_TIMEOUTS);
+    }
+
+    /**
+     * Searches if this host leads the root group. The search repeats while a gap exists, because a new leader of the
+     * sender does not know about the gap.
+     */
+    private void searchIfLeading(long own) {
+        if (own != generation) {
+            return;
+        }
+        if (!leads.getAsBoolean()) {
+            searchLater(own);
+            return;
+        }
+        search(editor.state(), false).run(false, editor.timing().nanoTime() + TimeUnit.MINUTES.toNanos(1), report -> {
+            if (own == generation
+                    && (!report.gaps().isEmpty() || !report.problems().isEmpty() || --searchesLeft > 0)) {
+                searchLater(own);
+            }
+        });
+    }
+}

@@ -1,0 +1,140 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.Gap;
+import dev.coracle.effects.GapReport;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.effects.leader.EffectAdminTask;
+import dev.coracle.internal.effects.leader.EffectQueryTask;
+import dev.coracle.internal.effects.state.MessagePositions;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.rpc.RpcCalls;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Finds gaps in the messages between groups, by asking every group for its delivery positions. A restored sender cannot
+ * do that itself, because it may have forgotten a recipient. The responses are from different moments, so each sender
+ * then verifies the suspected recipients, and reports the confirmed gaps from then on. An instance is used once, on the
+ * root group's worker.
+ */
+final class MessageGapSearch {
+    private final GroupLeaderTaskSender leaders;
+    private final CatalogueState catalogue;
+    private final Predicate<GroupRow> isRestored;
+    private final Map<String, MessagePositions> positions = new TreeMap<>();
+    private final Set<Gap> gaps =
+            new TreeSet<>(Comparator.comparing(Gap::sender).thenComparing(Gap::recipient));
+    private final Map<String, String> problems = new TreeMap<>();
+
+    MessageGapSearch(GroupLeaderTaskSender leaders, CatalogueState catalogue, Predicate<GroupRow> isRestored) {
+        this.leaders = leaders;
+        this.catalogue = catalogue;
+        this.isRestored = isRestored;
+    }
+
+    void run(boolean accepts, long deadlineNanos, Consumer<GapReport> next) {
+        Runnable report = () -> next.accept(new GapReport(List.copyOf(gaps), problems, hasGoneGroups()));
+        Runnable last = accepts ? () -> leaders.sendAll(acceptances(), deadlineNanos, report) : report;
+        leaders.sendAll(
+                inquiries(),
+                leaders.partOf(deadlineNanos, 2),
+                () -> leaders.sendAll(comparisons(), leaders.partOf(deadlineNanos, accepts ? 2 : 1), last));
+    }
+
+    private boolean hasGoneGroups() {
+        Set<Long> living =
+                positions.values().stream().map(MessagePositions::identity).collect(Collectors.toSet());
+        return positions.values().stream()
+                .anyMatch(known -> catalogue.deleted() > 0
+                        || (problems.isEmpty()
+                                && !living.containsAll(known.received().keySet())));
+    }
+
+    private List<GroupLeaderTaskSender.Request<MessagePositions>> inquiries() {
+        if (catalogue.groups().values().stream().noneMatch(isRestored)) {
+            return List.of();
+        }
+        return catalogue.groups().values().stream()
+                .map(row -> request(
+                        row.name(),
+                        EffectQueryTask.positionsOf(row.name()),
+                        answer -> positions.put(row.name(), answer)))
+                .toList();
+    }
+
+    private List<GroupLeaderTaskSender.Request<EffectsStatus>> comparisons() {
+        Map<Long, Set<String>> recipients = new HashMap<>();
+        positions.forEach((group, known) -> known.received()
+                .keySet()
+                .forEach(sender -> recipients
+                        .computeIfAbsent(sender, absent -> new TreeSet<>())
+                        .add(group)));
+        List<GroupLeaderTaskSender.Request<EffectsStatus>> requests = new ArrayList<>();
+        Consumer<EffectsStatus> collect = status -> gaps.addAll(status.gaps());
+        positions.forEach((sender, known) -> {
+            Set<String> others = new TreeSet<>(known.delivered().keySet());
+            if (isRestored(sender) && !others.isEmpty()) {
+                // The sender's status lists the gaps to recipients that no longer exist.
+                requests.add(request(sender, EffectAdminTask.of(EffectAdminTask.Action.STATUS, "", 0), collect));
+            }
+            others.addAll(recipients.getOrDefault(known.identity(), Set.of()));
+            others.stream()
+                    .filter(recipient -> isDoubtful(sender, known, recipient))
+                    .forEach(recipient -> requests.add(request(
+                            sender, EffectAdminTask.of(EffectAdminTask.Action.COMPARE, recipient, 0), collect)));
+        });
+        return requests;
+    }
+
+    private boolean isDoubtful(String sender, MessagePositions sent, String recipient) {
+        MessagePositions other = positions.get(recipient);
+        return other != null
+                && (isRestored(sender) || isRestored(recipient))
+                && !sent.delivered()
+                        .getOrDefault(recipient, EffectId.NONE)
+                        .equals(other.received().getOrDefault(sent.identity(), EffectId.NONE));
+    }
+
+    private boolean isRestored(String group) {
+        return isRestored.test(catalogue.require(group));
+    }
+
+    /**
+     * Returns the requests that accept the gaps found. Only the gaps that are accepted successfully stay in the report.
+     */
+    private List<GroupLeaderTaskSender.Request<EffectsStatus>> acceptances() {
+        List<Gap> found = List.copyOf(gaps);
+        gaps.clear();
+        return found.stream()
+                .map(gap -> request(
+                        gap.sender(),
+                        EffectAdminTask.of(EffectAdminTask.Action.ACCEPT_GAP, gap.recipient(), 0),
+                        status -> gaps.add(gap)))
+                .toList();
+    }
+
+    private <T> GroupLeaderTaskSender.Request<T> request(String group, LeaderTask<T> task, Consumer<T> onAnswer) {
+        return new GroupLeaderTaskSender.Request<>(
+                catalogue.require(group),
+                task,
+                onAnswer,
+                failure -> problems.put(
+                        group,
+                        RpcCalls.isUnknownKind(task.kind(), failure.text())
+                                ? "its leader is older than level 8"
+                                : ReplicaRow.namingHosts(failure.text())));
+    }
+}

@@ -1,0 +1,56 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.replicas.KnownGroupTypes;
+
+/**
+ * The precondition checks for creating or restoring a group. A failed check throws an {@link IllegalArgumentException}
+ * with the reason.
+ */
+final class NewGroupPreconditions {
+    private NewGroupPreconditions() {}
+
+    static GroupTraits traitsOf(String type, KnownGroupTypes types) {
+        GroupTraits traits = types.traitsOf(GroupNames.require("type", type));
+        if (traits == null) {
+            throw new IllegalArgumentException("type: \"" + type + "\" is not among the host's types, which are "
+                    + types.replicas().keySet() + ". Register it with RaftHostBuilder.type");
+        }
+        return traits;
+    }
+
+    /**
+     * Checks that a new group matches the catalogue and every host's declarations. A host would stop if a group
+     * contradicted its declaration.
+     */
+    static void requireAgreement(GroupDeclaration wanted, CatalogueState state, HostProfileSurvey answers) {
+        String conflict = state.conflict(wanted);
+        if (conflict != null) {
+            throw new IllegalArgumentException("\"" + wanted.name()
+                    + "\" exists with another type or number of shards; use another name, or delete it first");
+        }
+        answers.declarers(wanted.name()).forEach((host, declared) -> {
+            if (declared.shards() != wanted.shards() || declared.traits().conflict(wanted.traits()) != null) {
+                throw new IllegalArgumentException(MemberIds.nameOf(host) + " declares \"" + wanted.name()
+                        + "\" with another type or number of shards; use another name");
+            }
+        });
+    }
+
+    static void requireRoom(CatalogueState state, long added) {
+        String refusal = state.lackOfRoom(added);
+        if (refusal != null) {
+            throw new IllegalArgumentException(refusal);
+        }
+    }
+
+    static String notFree(String name, CatalogueState state) {
+        return "a deleted group of the name \"" + name + "\" may still run on the hosts "
+                + state.deletions().awaited(name) + "; start them, remove them as lost, or use another name";
+    }
+}

@@ -1,0 +1,228 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.World;
+import dev.coracle.codec.CodecException;
+import dev.coracle.codec.EtcdCodec;
+import dev.coracle.internal.backup.RestoreStep;
+import dev.coracle.internal.backup.RestoredDigests;
+import dev.coracle.internal.backup.RestoredLog;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.replicas.ReplicaSlot;
+import dev.coracle.internal.hosts.replicas.SharedReplicaFiles;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.Reply;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the logs that a client sends to this host during a restore, under replica keys that the catalogue has
+ * reserved. No replica uses a log until the catalogue lists it. An unlisted log is dropped at the next start, or if the
+ * client stops renewing it.
+ */
+public final class RestoredLogReceiver {
+    private static final long LEASE_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+    /** How long a chunk waits for the log's housekeeping to free space. */
+    private static final long ROOM_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** A restored log that is being written, or is waiting to be listed in the catalogue. */
+    private static final class Stage {
+        final LogStore log;
+        final RestoredDigests agreed = new RestoredDigests();
+        long renewedNanos;
+        int pieces;
+        SnapshotStore.@Nullable Sink sink;
+        SnapshotMetadata snapshot = new SnapshotMetadata(0, 0, ConfState.EMPTY);
+
+        Stage(LogStore log) {
+            this.log = log;
+        }
+
+        SnapshotStore.Sink sink() throws IOException {
+            if (sink == null) {
+                throw new IOException("no snapshot has begun");
+            }
+            return sink;
+        }
+    }
+
+    private final long host;
+    private final CatalogueEditor editor;
+    private final ReplicaSet replicas;
+    private final SharedReplicaFiles files;
+    private final World.Worker worker;
+
+    /** The logs in progress, by replica key. Used only on the worker, like {@link #used}. */
+    private final Map<Long, Stage> stages = new TreeMap<>();
+
+    /** The replica keys that have been opened since this host started. None may be opened again. */
+    private final Set<Long> used = new HashSet<>();
+
+    RestoredLogReceiver(
+            long host, CatalogueEditor editor, ReplicaSet replicas, SharedReplicaFiles files, World.Worker worker) {
+        this.host = host;
+        this.editor = editor;
+        this.replicas = replicas;
+        this.files = files;
+        this.worker = worker;
+    }
+
+    /** Handles a restore step that involves this host's files. */
+    public void handle(RestoreStep step, ByteReader in, Reply<VoidResult> reply) throws MalformedException {
+        if (step == RestoreStep.AWAIT) {
+            await(in.text("group"), in.int64("clusterId"), reply);
+        } else if (step == RestoreStep.RENEW || step == RestoreStep.ABORT) {
+            List<Long> keys = in.ids("keys");
+            worker.execute(() -> {
+                if (step == RestoreStep.ABORT) {
+                    keys.forEach(this::end);
+                } else if (!stages.keySet().containsAll(keys)) {
+                    reply.failed(ReplyCallbacks.refused(
+                            MemberIds.nameOf(host) + " has restarted or waited too long, and dropped its part"));
+                    return;
+                }
+                keys.stream()
+                        .flatMap(key -> Stream.ofNullable(stages.get(key)))
+                        .forEach(stage -> stage.renewedNanos = now());
+                reply.done(VoidResult.DONE);
+            });
+        } else {
+            Piece piece = new Piece(step, in.int64("key"), in.int32("piece"), in.rest(), now() + ROOM_NANOS, reply);
+            worker.execute(() -> take(piece));
+        }
+    }
+
+    private record Piece(
+            RestoreStep step, long key, int number, byte[] data, long deadlineNanos, Reply<VoidResult> reply) {}
+
+    private void take(Piece piece) {
+        try {
+            Stage stage = piece.number == 0 && used.add(piece.key) ? open(piece.key) : stages.get(piece.key);
+            if (stage == null || stage.pieces != piece.number) {
+                piece.reply.failed(ReplyCallbacks.refused(
+                        MemberIds.nameOf(host) + " has restarted, or has not got an earlier piece"));
+            } else if (stage.log.hasSpace()
+                    && stage.log.makeRoom(0, 2L * piece.data.length + SharedReplicaFiles.SLACK_BYTES)) {
+                write(stage, piece);
+                stage.pieces++;
+                stage.renewedNanos = now();
+                piece.reply.done(VoidResult.DONE);
+            } else if (piece.deadlineNanos - now() > 0) {
+                worker.schedule(() -> take(piece), editor.timing().tickNanos() / 10);
+            } else {
+                throw new IOException("its disk is full, or too slow");
+            }
+        } catch (IOException | StorageException | MalformedException | CodecException | RuntimeException e) {
+            end(piece.key);
+            piece.reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(host) + " cannot store it: " + e.getMessage()));
+        }
+    }
+
+    private Stage open(long key) throws StorageException {
+        if (isListed(key)) {
+            throw new StorageException("key: " + key + " belongs to a replica");
+        }
+        Stage stage = new Stage(files.openNewLog(key));
+        stages.put(key, stage);
+        worker.schedule(() -> expire(key), LEASE_NANOS);
+        return stage;
+    }
+
+    private void write(Stage stage, Piece piece)
+            throws IOException, StorageException, MalformedException, CodecException {
+        ByteReader in = new ByteReader(piece.data);
+        switch (piece.step) {
+            case BEGIN_SNAPSHOT -> {
+                stage.snapshot = new SnapshotMetadata(
+                        in.int64("index"), in.int64("term"), ConfState.ofVoters(in.int64("member")));
+                stage.sink = files.newSnapshots(piece.key).create(0, stage.snapshot);
+            }
+            case SNAPSHOT_DATA -> stage.sink().data().write(piece.data);
+            case END_SNAPSHOT -> {
+                stage.sink().commit();
+                stage.sink().close();
+                stage.sink = null;
+                RestoredLog.beginAt(stage.snapshot, stage.log);
+            }
+            case ENTRIES -> {
+                while (in.hasMore()) {
+                    Entry entry = EtcdCodec.INSTANCE.entries().decode(in.bytes("entry"));
+                    // Mark the entry as committed, so that housekeeping can evict it from memory.
+                    stage.log.append(
+                            0, new HardState(entry.term(), 0, entry.index()), List.of(stage.agreed.take(entry)));
+                }
+            }
+            default -> {
+                stage.log.syncCommit();
+                stage.log.close();
+                files.agreementsOf(piece.key).replace(stage.agreed.range());
+            }
+        }
+    }
+
+    private void expire(long key) {
+        Stage stage = stages.get(key);
+        if (stage != null && now() - stage.renewedNanos >= LEASE_NANOS) {
+            end(key);
+        } else if (stage != null) {
+            worker.schedule(() -> expire(key), LEASE_NANOS);
+        }
+    }
+
+    /** Ends the restore of one log, and deletes its files unless the catalogue lists a replica with its key. */
+    private void end(long key) {
+        Stage stage = stages.remove(key);
+        if (stage != null && !isListed(key)) {
+            Optional.ofNullable(stage.sink).ifPresent(SnapshotStore.Sink::close);
+            files.drop(key);
+        }
+    }
+
+    private boolean isListed(long key) {
+        return editor.state().groupsOn(host).stream()
+                .flatMap(row -> row.replicas().stream())
+                .anyMatch(replica -> replica.key() == key);
+    }
+
+    private void await(String group, long clusterId, Reply<VoidResult> reply) {
+        editor.catchUp(editor.timing().requestDeadlineNanos(), ReplyCallbacks.onDone(reply, state -> {
+            GroupRow row = state.group(group);
+            ReplicaSlot slot = replicas.slot(group);
+            if (row == null || slot == null || row.clusterId() != clusterId) {
+                reply.failed(ReplyCallbacks.refused("it has been deleted or replaced again"));
+                return;
+            }
+            // If this host has no replica, the group has already been moved elsewhere, which counts as success.
+            var unused = slot.whenStarted()
+                    .thenRun(() -> Optional.ofNullable(slot.status().whyStopped())
+                            .ifPresentOrElse(
+                                    reason -> reply.failed(ReplyCallbacks.refused(reason)),
+                                    () -> reply.done(VoidResult.DONE)));
+        }));
+    }
+
+    private long now() {
+        return editor.timing().nanoTime();
+    }
+}

@@ -1,0 +1,114 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.World;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.hosts.replicas.ReplicaRecoveryInfo;
+import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.replicas.ReplicaSlot;
+import dev.coracle.internal.hosts.replicas.SharedReplicaFiles;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.raft.EntryId;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Reports on this host's replicas for a recovery or a restore. For a recovery it first verifies their files, since the
+ * recovery drops all other copies before the survivor starts. Thread-safe.
+ */
+public final class SurvivingReplicaVerifier {
+    /** How long the result of a verification is cached for repeated requests. */
+    private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+    /**
+     * The reason to delay a recovery while entries are unwritten. The recovery would keep those entries, but report
+     * them as lost.
+     */
+    private static final String STILL_WRITING =
+            "has entries that its disk has not written yet. Repeat the request in a while";
+
+    /** Identifies the contents of a replica's files, by its key and its last log entry. */
+    private record Subject(long key, EntryId last) {}
+
+    private record Reading(Subject subject, CompletableFuture<Optional<String>> damage) {}
+
+    private final long host;
+    private final CatalogueEditor editor;
+    private final ReplicaSet replicas;
+    private final SharedReplicaFiles files;
+    private final World.Worker diskWorker;
+
+    /** The latest verification of each group's replica, by group name. */
+    private final Map<String, Reading> checks = new ConcurrentHashMap<>();
+
+    SurvivingReplicaVerifier(
+            long host, CatalogueEditor editor, ReplicaSet replicas, SharedReplicaFiles files, World.Worker diskWorker) {
+        this.host = host;
+        this.editor = editor;
+        this.replicas = replicas;
+        this.files = files;
+        this.diskWorker = diskWorker;
+    }
+
+    /**
+     * Verifies this host's replica of a group, and returns its facts within {@code waitNanos}. An unfinished
+     * verification continues, for use by the next request.
+     */
+    public CompletableFuture<ReplicaRecoveryInfo> factsOf(String group, long waitNanos) {
+        ReplicaSlot slot = replicas.slot(group);
+        ReplicaRecoveryInfo facts = slot == null ? ReplicaRecoveryInfo.NONE : slot.facts();
+        GroupRow row = slot == null ? null : slot.row();
+        ReplicaRow replica = row == null ? null : row.replicaOn(host);
+        if (slot == null || replica == null || facts.mayBeDamaged()) {
+            return CompletableFuture.completedFuture(facts);
+        }
+        Subject subject = new Subject(replica.key(), facts.last());
+        Reading check = checks.compute(
+                group, (name, old) -> old != null && old.subject.equals(subject) ? old : begin(name, subject));
+        CompletableFuture<ReplicaRecoveryInfo> answer = new CompletableFuture<>();
+        CompletableFuture<Boolean> writing =
+                slot.hasUnwrittenEntries(editor.timing().nanoTime() + waitNanos);
+        var unused = check.damage.thenAcceptBoth(writing, (damage, isWriting) -> {
+            if (answer.complete(damage.map(
+                                    text -> facts.withDoubt(
+                                            "is damaged too: " + text
+                                                    + ". Nothing was changed. Mend the files of a replica, or restart this one, so that it counts as lost"))
+                            .orElse(isWriting ? facts.withDoubt(STILL_WRITING) : facts))
+                    && damage.isPresent()) {
+                // Do not cache the damage, since the operator may now repair the files.
+                checks.remove(group, check);
+            }
+        });
+        editor.schedule(
+                () -> answer.complete(facts.withDoubt(
+                        "is still being read, to be sure that it is sound. Repeat the request in a while")),
+                waitNanos);
+        return answer;
+    }
+
+    /**
+     * Returns the response to {@code RestoreStep.TERMS}: this host's wall-clock time and the highest term of each of
+     * its replicas.
+     */
+    public byte[] terms() {
+        return new ByteWriter()
+                .int64(editor.timing().clock().timeMillis())
+                .list(
+                        replicas.own().stream().map(ReplicaSlot::facts).toList(),
+                        (facts, out) -> out.int64(facts.clusterId()).int64(facts.highestTerm()))
+                .toByteArray();
+    }
+
+    private Reading begin(String group, Subject subject) {
+        Reading check = new Reading(subject, new CompletableFuture<>());
+        diskWorker.execute(() -> {
+            check.damage.complete(files.findDamage(subject.key));
+            editor.schedule(() -> checks.remove(group, check), KEPT_NANOS);
+        });
+        return check;
+    }
+}

@@ -1,0 +1,58 @@
+package dev.coracle.internal.hosts.members;
+
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaAssignment;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.raft.ConfState;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The membership changes that a group's leader must make to match the group's catalogue row. The row may be stale, so
+ * members that it does not list are left alone.
+ *
+ * @param additions the listed member IDs that the group has never had. Leaving ones are included, because only a
+ *     recorded removal stops a leader with an older row from adding a member that the catalogue has forgotten.
+ * @param removals the leaving members that can be removed now
+ * @param removedKeys the keys of the listed replicas that the group has already removed
+ * @param hasArrived whether the target of a move is a voter, and no replica remains to be removed
+ */
+record MembershipChangePlan(List<Long> additions, List<Long> removals, List<Long> removedKeys, boolean hasArrived) {
+    static MembershipChangePlan of(GroupRow row, Membership members, long leader) {
+        ConfState configuration = members.configuration();
+        if (configuration.isJoint()) {
+            // Do nothing: source and target are swapping roles, and the leader leaves the joint configuration
+            // automatically.
+            return new MembershipChangePlan(List.of(), List.of(), List.of(), false);
+        }
+        List<Long> additions = new ArrayList<>();
+        List<Long> removals = new ArrayList<>();
+        List<Long> removedKeys = new ArrayList<>();
+        // Remove a voter only when its successors vote, so that the log is never on fewer disks than required.
+        boolean allVote = configuration.voters().containsAll(row.staying());
+        ReplicaAssignment assignment = row.assignment();
+        boolean successorsVote = allVote && (assignment == null || row.staying().size() >= assignment.minVoters());
+        for (ReplicaRow replica : row.replicas()) {
+            long id = replica.memberId();
+            if (members.table().removed().contains(id)) {
+                removedKeys.add(replica.key());
+            } else if (!configuration.contains(id)) {
+                additions.add(id);
+            } else if (replica.leaving()
+                    && (successorsVote || !configuration.voters().contains(id))) {
+                removals.add(id);
+            }
+        }
+        // Remove the leader last, since it has to hand over its leadership first.
+        if (removals.remove(Long.valueOf(leader))) {
+            removals.add(leader);
+        }
+        boolean hasArrived = row.target() != 0 && allVote && additions.isEmpty() && removals.isEmpty();
+        return new MembershipChangePlan(additions, removals, removedKeys, hasArrived);
+    }
+
+    boolean changesMembers() {
+        return !additions.isEmpty() || !removals.isEmpty();
+    }
+}

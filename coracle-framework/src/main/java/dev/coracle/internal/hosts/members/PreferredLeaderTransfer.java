@@ -1,0 +1,82 @@
+package dev.coracle.internal.hosts.members;
+
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.membership.TransferLeadershipTask;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Transfers the leadership to the first candidate that is a voter and keeps up. The leader accepts no commands during a
+ * transfer, so a candidate must first show that it applies the latest entries within half an election timeout. Any
+ * replica of the group can run this.
+ *
+ * @param candidates the member IDs, in order of preference
+ * @param reply receives whether the leadership moved
+ */
+record PreferredLeaderTransfer(
+        LeaderTaskContext local, LeaderRoute route, List<Long> candidates, long deadlineNanos, Reply<Boolean> reply) {
+    void begin() {
+        // If this replica is the only candidate, this read also shows that it keeps up.
+        long readDeadlineNanos =
+                candidates.equals(List.of(local.node().id())) ? local.clock().nanoTime() + proofNanos() : deadlineNanos;
+        local.node().read(readDeadlineNanos, ReplyCallbacks.onDone(reply, index -> consider(0, index)));
+    }
+
+    private long proofNanos() {
+        long leftNanos = deadlineNanos - local.clock().nanoTime();
+        return Math.max(1, Math.min(leftNanos, local.electionNanos() / 2));
+    }
+
+    private void consider(int position, long index) {
+        if (position == candidates.size()
+                || candidates.get(position) == local.node().view().leader()) {
+            reply.done(false);
+            return;
+        }
+        long id = candidates.get(position);
+        Runnable next = () -> consider(position + 1, index);
+        String address = local.contacts().addressOf(id);
+        if (address == null
+                || !local.replica().membership().configuration().voters().contains(id)) {
+            next.run();
+        } else if (id == local.node().id()) {
+            transfer(id, next);
+        } else {
+            long nanos = proofNanos();
+            byte[] request = RpcCalls.awaitAppliedRequest(id, index, nanos);
+            var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(nanos))
+                    .whenComplete((response, error) -> {
+                        if (error == null) {
+                            transfer(id, next);
+                        } else if (deadlineNanos - local.clock().nanoTime() > 0) {
+                            next.run();
+                        } else {
+                            reply.failed(ReplyCallbacks.failure(Failure.Kind.TIMED_OUT, RpcCalls.text(error)));
+                        }
+                    });
+        }
+    }
+
+    /**
+     * Requests the transfer, and runs {@code onDeclined} if the member declines because its disk is full or its state
+     * machine is stalled.
+     */
+    private void transfer(long id, Runnable onDeclined) {
+        Reply<VoidResult> outcome = ReplyCallbacks.of(done -> reply.done(true), failure -> {
+            if (failure.kind() == Failure.Kind.REFUSED_TRANSFER) {
+                onDeclined.run();
+            } else {
+                reply.failed(failure);
+            }
+        });
+        new RetryingRequest<>(route, new TransferLeadershipTask(id), deadlineNanos, outcome).begin();
+    }
+}

@@ -1,0 +1,108 @@
+package dev.coracle.internal.hosts.members;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueCommand.Dropped;
+import dev.coracle.internal.catalogue.CatalogueCommand.Settle;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.command.ProposeTask;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.NativeLogFormat;
+import dev.coracle.node.Reply;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+
+/**
+ * Reports removed replicas, completed moves, and stopped replicas of deleted groups to the catalogue. It batches the
+ * reports of all groups, with one command in flight at a time.
+ */
+public final class ReplicaChangeReporter {
+    private final LeaderRoute root;
+    private final World.Worker worker;
+    private final MemberTiming timing;
+
+    // The uncommitted reports: keys for groups that run on every voter, reports for assigned groups. Used only on the
+    // worker.
+    private final Set<Long> keys = new TreeSet<>();
+    private final Set<Settle.Report> reports = new LinkedHashSet<>();
+    private final Set<Dropped.Stop> drops = new LinkedHashSet<>();
+
+    private boolean sending;
+
+    public ReplicaChangeReporter(LeaderRoute root, World.Worker worker, MemberTiming timing) {
+        this.root = root;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    /**
+     * Reports the removals and the move that a leader's plan shows as complete, and retries until the report is
+     * committed. Thread-safe.
+     */
+    void add(GroupRow row, MembershipChangePlan plan) {
+        if (plan.removedKeys().isEmpty() && !plan.hasArrived()) {
+            return;
+        }
+        worker.execute(() -> {
+            if (row.assignment() == null) {
+                keys.addAll(plan.removedKeys());
+            } else {
+                plan.removedKeys().forEach(key -> reports.add(new Settle.Report(row.name(), key, true)));
+            }
+            if (plan.hasArrived()) {
+                reports.add(new Settle.Report(
+                        row.name(),
+                        Objects.requireNonNull(row.replicaOn(row.target())).key(),
+                        false));
+            }
+            if (!sending) {
+                sendNext();
+            }
+        });
+    }
+
+    /**
+     * Reports that a replica of a deleted group has stopped, and retries until the report is committed. Thread-safe.
+     */
+    public void add(Dropped.Stop drop) {
+        worker.execute(() -> {
+            drops.add(drop);
+            if (!sending) {
+                sendNext();
+            }
+        });
+    }
+
+    private void sendNext() {
+        sending = !keys.isEmpty() || !reports.isEmpty() || !drops.isEmpty();
+        if (!keys.isEmpty()) {
+            send(keys, CatalogueCommand.Forget::new);
+        } else if (!reports.isEmpty()) {
+            send(reports, Settle::new);
+        } else if (!drops.isEmpty()) {
+            send(drops, Dropped::new);
+        }
+    }
+
+    private <T> void send(Set<T> pending, Function<List<T>, CatalogueCommand> command) {
+        List<T> sent = List.copyOf(pending);
+        byte[] data = NativeLogFormat.INSTANCE.wrap(CatalogueCommand.CODEC.encode(command.apply(sent)));
+        Reply<String> reply = ReplyCallbacks.of(
+                result -> worker.execute(() -> {
+                    sent.forEach(pending::remove);
+                    sendNext();
+                }),
+                failure -> worker.schedule(this::sendNext, timing.tickNanos()));
+        new RetryingRequest<>(
+                        root, new ProposeTask<>(data, GroupCatalogue.RESULTS), timing.requestDeadlineNanos(), reply)
+                .begin();
+    }
+}

@@ -1,0 +1,705 @@
+package dev.coracle.internal.hosts.planner;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.GroupLayout;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaAssignment;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Plans the next replica and leader moves from the catalogue and the hosts' profiles. Its goals, in order of priority:
+ *
+ * <ol>
+ *   <li>Each group has its configured number of replicas, on voting hosts that have its type.
+ *   <li>Each group keeps a majority if one zone is lost.
+ *   <li>The replicas of each type are spread evenly, and then those of all types together.
+ *   <li>Leaders are spread evenly.
+ * </ol>
+ *
+ * <p>A move starts only if the replica fits on its target. The catalogue validates each step, so these rules can change
+ * between versions. An instance is used for one request only.
+ */
+public final class PlacementPlanner {
+    /** The maximum number of replicas that a host receives concurrently. */
+    private static final int MOVES_PER_HOST = 2;
+
+    private final CatalogueState state;
+    private final HostProfileSurvey survey;
+    private final FailedMoves failures;
+    private final HostLoads loads;
+    private final List<Rearrange.Step> steps = new ArrayList<>();
+    private final List<String> obstacles = new ArrayList<>();
+    private final Map<String, String> reasons = new HashMap<>();
+    private boolean lacksHeap;
+
+    /**
+     * The hosts' free capacity. Computed on first use, since that visits all groups, which would be too slow for each
+     * creation.
+     */
+    private @Nullable FreeCapacity rooms;
+
+    /**
+     * The groups that have all their replicas, are not being moved and have no step yet, by type. The most frequently
+     * moved ones come last.
+     */
+    private final Map<String, List<GroupRow>> movable = new TreeMap<>();
+
+    public PlacementPlanner(CatalogueState state, HostProfileSurvey survey) {
+        this.state = state;
+        this.survey = survey;
+        failures = new FailedMoves(survey);
+        loads = new HostLoads(state, survey);
+    }
+
+    /** Returns the voting hosts that can take a replica of the given type. */
+    public List<Long> takers(String type) {
+        return state.hosts().stream()
+                .filter(host -> refusal(host, type) == null)
+                .toList();
+    }
+
+    private @Nullable String refusal(long host, String type) {
+        if (!state.hosts().contains(host)) {
+            return MemberIds.nameOf(host) + " is none of the hosts that vote, which are " + state.hosts();
+        }
+        String refusal = survey.refusal(host, type);
+        if (refusal == null && loads.isFull(host)) {
+            return MemberIds.nameOf(host) + " has no room: it runs " + CatalogueState.MAX_REPLICAS + " replicas";
+        }
+        return refusal;
+    }
+
+    private FreeCapacity rooms() {
+        if (rooms == null) {
+            rooms = new FreeCapacity(state, survey);
+        }
+        return rooms;
+    }
+
+    /**
+     * Returns why a host cannot take a replica of a group, or null if it can. Unlike {@link #refusal}, also checks the
+     * group's size.
+     */
+    private @Nullable String refusalOf(GroupRow row, long host) {
+        String refusal = refusal(host, row.traits().type());
+        lacksHeap |= !rooms().fitsHeap(row, host);
+        return refusal != null || rooms().fits(row, host) ? refusal : rooms().shortage(row, host);
+    }
+
+    /**
+     * Returns why the planner cannot move a group to a host, or null if it can. Unlike {@link #refusalOf}, also checks
+     * for recently failed moves, which do not restrict operators.
+     */
+    private @Nullable String hindrance(GroupRow row, long host) {
+        FailedMove failure = failures.barring(row, host);
+        return failure == null ? refusalOf(row, host) : failure.describe();
+    }
+
+    /**
+     * Returns whether a replica that needs a host did not fit in some host's heap. Taking snapshots may lower the
+     * estimated sizes.
+     */
+    public boolean lacksHeap() {
+        return lacksHeap;
+    }
+
+    /** Explains why the voting hosts, other than those in {@code except}, cannot take a replica of the given type. */
+    public String refusals(String type, List<Long> except) {
+        return refusals(except, host -> refusal(host, type));
+    }
+
+    private String refusals(List<Long> except, Function<Long, @Nullable String> refusal) {
+        String all = state.hosts().stream()
+                .filter(host -> !except.contains(host))
+                .map(refusal)
+                .filter(Objects::nonNull)
+                .collect(Collectors.joining("; "));
+        return all.isEmpty() ? "there is no further host that votes; add one" : all;
+    }
+
+    /**
+     * Chooses the hosts for newly declared groups. If there are too few {@link #takers}, a minority of the replicas
+     * goes to hosts that are unreachable or lack the type, or the groups get fewer replicas.
+     *
+     * @throws IllegalArgumentException if no host can take a replica, or the hosts become full
+     */
+    public Map<String, GroupLayout> place(GroupDeclaration declared, int replicas) {
+        return place(
+                declared.groupNames(),
+                declared.traits().type(),
+                replicas,
+                takers(declared.traits().type()).size());
+    }
+
+    /**
+     * Chooses the hosts for a group that is created or restored at run time. A majority of its replicas must go to
+     * available hosts, and only unreachable hosts excuse the rest.
+     *
+     * @param replicas the number of replicas, or 0 for one on every voter, in which case only the result's leader is
+     *     used
+     * @throws IllegalArgumentException if too few hosts can take the group
+     */
+    public GroupLayout placeNow(String group, String type, int replicas) {
+        int wanted = replicas == 0
+                ? state.hosts().size()
+                : Math.min(replicas, state.hosts().size());
+        int silent = (int)
+                state.hosts().stream().filter(host -> !survey.answers(host)).count();
+        int needed = replicas == 0 ? wanted / 2 + 1 : Math.max(wanted / 2 + 1, wanted - silent);
+        if (takers(type).size() < needed
+                || (replicas == 0 && state.hosts().stream().anyMatch(loads::isFull))) {
+            throw tooFewHosts(group, type);
+        }
+        int count = replicas == 0 ? Math.min(wanted, CatalogueState.MAX_HOSTS) : replicas;
+        return Objects.requireNonNull(place(List.of(group), type, count, needed).get(group));
+    }
+
+    private IllegalArgumentException tooFewHosts(String group, String type) {
+        return new IllegalArgumentException("too few hosts can take \"" + group + "\": " + refusals(type, List.of()));
+    }
+
+    private Map<String, GroupLayout> place(List<String> groups, String type, int replicas, int needed) {
+        Map<String, GroupLayout> layouts = new LinkedHashMap<>();
+        for (String name : groups) {
+            List<Long> hosts = new ArrayList<>();
+            for (int i = 0; i < replicas; i++) {
+                bestAddition(hosts, type, replicas).ifPresent(hosts::add);
+            }
+            if (hosts.isEmpty() || hosts.size() < Math.min(replicas, needed)) {
+                throw tooFewHosts(name, type);
+            }
+            long leader = loads.bestLeader(hosts);
+            // Fill up with hosts that are unreachable or lack the type; they vote once they are back with the type.
+            // Otherwise a group with two replicas would not survive the loss of one disk until it has grown.
+            state.hosts().stream()
+                    .filter(host -> survey.mayTakeLater(host, type) && !loads.isFull(host))
+                    .sorted(Comparator.comparing(survey::answers).thenComparing(loads.emptiestFirst(type)))
+                    .limit(Math.min(replicas, 2 * hosts.size() - 1) - hosts.size())
+                    .forEach(hosts::add);
+            loads.add(type, hosts, leader, 1);
+            int minVoters = Math.min(replicas, state.hosts().size());
+            layouts.put(name, new GroupLayout(hosts, new ReplicaAssignment(replicas, minVoters, leader, 0)));
+        }
+        return layouts;
+    }
+
+    /**
+     * Returns the step for a move that an operator has requested.
+     *
+     * @throws IllegalArgumentException with the reason if the move is not possible
+     */
+    public Rearrange.Step move(GroupRow row, long from, long to) {
+        ReplicaAssignment assignment = row.assignment();
+        List<Long> hosts = row.hosts(false);
+        String refusal;
+        if (assignment == null) {
+            refusal = "it runs on every host; give its type a number of replicas";
+        } else if (row.target() != 0 || !row.hosts(true).isEmpty()) {
+            refusal = "it is being moved already; wait until that has ended, or cancel it";
+        } else if (!hosts.contains(from) || hosts.contains(to)) {
+            refusal = "its replicas are on the hosts " + hosts
+                    + "; name one of those as the source, and another as the target";
+        } else if (survey.leaderOf(row) == 0) {
+            refusal = "it has no leader";
+        } else if (movesTo().getOrDefault(to, 0) >= MOVES_PER_HOST) {
+            refusal = MemberIds.nameOf(to) + " is receiving " + MOVES_PER_HOST + " replicas already; wait for them";
+        } else {
+            refusal = refusalOf(row, to);
+        }
+        if (refusal != null) {
+            throw new IllegalArgumentException("\"" + row.name() + "\" cannot be moved: " + refusal);
+        }
+        addMove(row, from, to, "");
+        return steps.get(0);
+    }
+
+    /**
+     * Returns the step that undoes a group's current move.
+     *
+     * @throws IllegalArgumentException if the group has no move to undo
+     */
+    public Rearrange.Step cancel(GroupRow row) {
+        if (row.target() != 0) {
+            undo(row);
+        }
+        if (steps.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "\"" + row.name() + "\" has no move to cancel; its replicas are on the hosts " + row.hosts(false));
+        }
+        return steps.get(0);
+    }
+
+    /**
+     * Checks that the voting hosts have capacity for the replicas of the drained hosts, which must not be voters in
+     * this planner's catalogue. The check passes if all candidates are unreachable; the moves then wait.
+     *
+     * @throws IllegalArgumentException with the figures if a replica fits on no other host
+     */
+    public void requireRoomFor(List<Long> drained) {
+        for (GroupRow row : byUrgency()) {
+            List<Long> hosts = new ArrayList<>(keepers(row));
+            while (row.assignment() != null && hosts.size() < replicasOf(row)) {
+                Optional<Long> target = bestTarget(row, hosts, replicasOf(row), host -> refusalOf(row, host) == null);
+                if (target.isEmpty()) {
+                    boolean lacksRoom = state.hosts().stream()
+                            .anyMatch(host -> !hosts.contains(host) && mayKeep(host, row) && survey.answers(host));
+                    if (!Collections.disjoint(row.hosts(false), drained) && lacksRoom) {
+                        throw new IllegalArgumentException("\"" + row.name() + "\" fits on no other host: "
+                                + refusals(hosts, host -> refusalOf(row, host))
+                                + ". Add a host or make room first. If the host's files are gone, remove it as lost");
+                    }
+                    break;
+                }
+                hosts.add(target.get());
+                rooms().reserve(row, target.get());
+                loads.add(row.traits().type(), List.of(target.get()), 0, 1);
+            }
+        }
+    }
+
+    /**
+     * Returns all groups, starting with those that need another host: by fewest copies, then fewest failed moves, then
+     * largest size.
+     */
+    private List<GroupRow> byUrgency() {
+        Map<Boolean, List<GroupRow>> needy = state.groups().values().stream()
+                .sorted(Comparator.comparingInt(GroupRow::additions).thenComparingLong(GroupRow::id))
+                .collect(Collectors.partitioningBy(
+                        row -> row.assignment() != null && keepers(row).size() < replicasOf(row)));
+        Comparator<GroupRow> order = Comparator.<GroupRow, Boolean>comparing(row -> !missesCopy(row))
+                .thenComparingInt(row -> survey.copies(row, state.hosts()))
+                .thenComparingInt(row -> failures.of(row).size())
+                .thenComparingLong(row -> -survey.sizeOf(row).bytes());
+        return Stream.concat(
+                        needy.getOrDefault(true, List.of()).stream().sorted(order),
+                        needy.getOrDefault(false, List.of()).stream())
+                .toList();
+    }
+
+    private boolean missesCopy(GroupRow row) {
+        return survey.missesCopy(row, state.hosts());
+    }
+
+    /**
+     * Plans the next step for every group, and undoes the moves in {@code failed}, which maps group IDs to failure
+     * reasons.
+     */
+    public PlacementPlan plan(Map<Long, String> failed) {
+        Map<String, Optional<Integer>> agreed = new HashMap<>();
+        List<GroupRow> rows = byUrgency();
+        for (GroupRow row : rows) {
+            ReplicaAssignment assignment = row.assignment();
+            int replicas = agreed.computeIfAbsent(
+                            row.traits().type(), type -> survey.agreedReplicas(state.hosts(), type))
+                    .orElse(assignment == null ? 0 : assignment.replicas());
+            if (isMovedWithoutLeader(row, replicas)) {
+                obstacles.add("\"" + row.name() + "\" has a move that cannot end: " + whyNoLeader(row));
+            }
+            if (row.target() == 0) {
+                if (replicas > 0) {
+                    mend(row, replicas);
+                }
+            } else if (failed.containsKey(row.id()) || !mayKeep(row.target(), row)) {
+                reasons.put(row.name(), failed.getOrDefault(row.id(), whyGone(row.target())));
+                undo(row);
+            } else {
+                // Drop hosts that have left in the meantime, because a move waits for all replicas that stay.
+                add(row, filledUp(keepers(row), row, replicasOf(row)), replicasOf(row), row.target());
+            }
+        }
+        int needed = steps.size();
+        movable.forEach(this::spreadOverZones);
+        movable.forEach(this::evenOut);
+        movable.forEach(this::noteBarredMoves);
+        if (steps.isEmpty() && rows.stream().allMatch(row -> row.target() == 0 || survey.leaderOf(row) == 0)) {
+            spreadLeaders();
+        }
+        return schedule(needed, failed.keySet());
+    }
+
+    // ---- the number of replicas
+
+    /**
+     * Returns whether a move is stuck because its group has no leader. A group whose replicas all run is merely
+     * electing one, and {@link #mend} reports a group with too few replicas.
+     */
+    private boolean isMovedWithoutLeader(GroupRow row, int replicas) {
+        return row.assignment() != null
+                && (row.target() != 0
+                        || (!row.hosts(true).isEmpty() && keepers(row).size() >= replicas))
+                && survey.leaderOf(row) == 0
+                && !allRun(row.hosts(), row);
+    }
+
+    private String whyGone(long host) {
+        return MemberIds.nameOf(host)
+                + (state.hosts().contains(host)
+                        ? " lacks its type"
+                        : survey.members().contains(host) ? " no longer votes" : " was removed");
+    }
+
+    private boolean mayKeep(long host, GroupRow row) {
+        return state.hosts().contains(host) && !survey.lacks(host, row.traits().type());
+    }
+
+    private List<Long> keepers(GroupRow row) {
+        return row.hosts(false).stream().filter(host -> mayKeep(host, row)).toList();
+    }
+
+    /**
+     * Fills up a group's hosts with non-voting hosts that still run a replica, until those can be replaced. A lost
+     * host's replica is then removed instead.
+     */
+    private List<Long> filledUp(List<Long> hosts, GroupRow row, int replicas) {
+        Stream<Long> running = row.replicas().stream()
+                .map(ReplicaRow::host)
+                .filter(host -> !state.hosts().contains(host) && survey.runs(host, row))
+                .sorted(Comparator.comparingInt(host -> loads.zoneExcess(with(hosts, host), replicas)));
+        return Stream.concat(hosts.stream(), running.limit(Math.max(0, replicas - hosts.size())))
+                .toList();
+    }
+
+    private void undo(GroupRow row) {
+        int replicas = replicasOf(row);
+        List<Long> hosts = Stream.concat(
+                        row.hosts(false).stream().filter(host -> host != row.target()),
+
+                        // Sort by failures, because the target of an earlier failed move may also still be leaving.
+                        row.hosts(true).stream()
+                                .filter(host -> mayKeep(host, row))
+                                .sorted(Comparator.comparingInt(host -> failures.rank(row, host))))
+                .limit(replicas)
+                .toList();
+        // Keep a group's only replica on its host, even one that is being drained, until there is another target.
+        add(row, hosts.isEmpty() ? row.hosts(true) : hosts, replicas, 0);
+    }
+
+    private void mend(GroupRow row, int replicas) {
+        String type = row.traits().type();
+        List<Long> hosts = keepers(row);
+        boolean hasLeader = survey.leaderOf(row) != 0;
+        if (hosts.size() != replicas) {
+            reasons.put(
+                    row.name(),
+                    row.hosts().stream()
+                            .filter(host -> !mayKeep(host, row))
+                            .findFirst()
+                            .map(this::whyGone)
+                            .orElse("it has " + hosts.size() + " replicas, and should have " + replicas));
+        }
+        if (hosts.size() < replicas) {
+            Optional<Long> target = hasLeader
+                    ? bestTarget(row, hosts, replicas, host -> hindrance(row, host) == null)
+                    : Optional.empty();
+            if (target.isEmpty()) {
+                obstacles.add("\"" + row.name() + "\" has " + hosts.size() + " of its " + replicas
+                        + " replicas on hosts that can keep them: "
+                        + (hasLeader ? refusals(hosts, host -> hindrance(row, host)) : whyNoLeader(row)));
+            }
+            // If nothing else changes, a voter that lacks the type keeps its replica, as happens during an upgrade.
+            List<Long> next = target.isEmpty() && state.hosts().containsAll(row.hosts())
+                    ? row.hosts(false)
+                    : filledUp(target.map(host -> with(hosts, host)).orElse(hosts), row, replicas);
+            add(row, next, replicas, target.orElse(0L));
+        } else if (hosts.size() > replicas) {
+            add(row, withoutSurplus(row, hosts, replicas), replicas, 0);
+        } else if (!add(row, hosts, replicas, 0) && hasLeader && row.hosts(true).isEmpty() && allRun(hosts, row)) {
+            movable.computeIfAbsent(type, absent -> new ArrayList<>()).add(row);
+        }
+    }
+
+    private String whyNoLeader(GroupRow row) {
+        List<Long> lacking = row.hosts().stream()
+                .filter(host -> survey.lacks(host, row.traits().type()))
+                .toList();
+        return "it has no leader, which a move needs. "
+                + (lacking.isEmpty() ? "" : "Start the hosts " + lacking + " with its type. ")
+                + "If its majority is lost, see `cluster recover-group`";
+    }
+
+    private boolean allRun(List<Long> hosts, GroupRow row) {
+        return hosts.stream().allMatch(host -> survey.runs(host, row));
+    }
+
+    /**
+     * Returns the hosts to keep when a group has too many replicas. Keeps all of them unless enough are running the
+     * group.
+     */
+    private List<Long> withoutSurplus(GroupRow row, List<Long> hosts, int replicas) {
+        List<Long> kept = hosts.stream().filter(host -> survey.runs(host, row)).toList();
+        while (kept.size() > replicas) {
+            List<Long> current = kept;
+            kept = without(
+                    kept,
+                    kept.stream()
+                            .min(Comparator.<Long>comparingInt(
+                                            host -> loads.zoneExcess(without(current, host), replicas))
+                                    .thenComparing(
+                                            loads.emptiestFirst(row.traits().type())
+                                                    .reversed()))
+                            .orElseThrow());
+        }
+        return kept.size() == replicas ? kept : hosts;
+    }
+
+    private Optional<Long> bestAddition(List<Long> hosts, String type, int replicas) {
+        return takers(type).stream().filter(host -> !hosts.contains(host)).min(bestFirst(hosts, type, replicas));
+    }
+
+    private Optional<Long> bestTarget(GroupRow row, List<Long> hosts, int replicas, Predicate<Long> takes) {
+        return state.hosts().stream()
+                .filter(host -> !hosts.contains(host))
+                .sorted(Comparator.<Long>comparingInt(host -> failures.rank(row, host))
+                        .thenComparing(bestFirst(hosts, row.traits().type(), replicas)))
+                .filter(takes)
+                .findFirst();
+    }
+
+    private Comparator<Long> bestFirst(List<Long> hosts, String type, int replicas) {
+        return Comparator.<Long>comparingInt(host -> loads.zoneExcess(with(hosts, host), replicas))
+                .thenComparing(loads.emptiestFirst(type));
+    }
+
+    // ---- zones and evenness
+
+    private static int replicasOf(GroupRow row) {
+        return Objects.requireNonNull(row.assignment()).replicas();
+    }
+
+    /** Returns how much a move would change a group's {@link HostLoads#zoneExcess}. */
+    private int zoneCost(GroupRow row, long from, long to) {
+        List<Long> hosts = row.hosts(false);
+        return loads.zoneExcess(with(without(hosts, from), to), replicasOf(row))
+                - loads.zoneExcess(hosts, replicasOf(row));
+    }
+
+    private void spreadOverZones(String type, List<GroupRow> rows) {
+        rows.removeIf(row -> loads.zoneExcess(row.hosts(false), replicasOf(row)) > 0 && moveToOtherZone(row, type));
+    }
+
+    private boolean moveToOtherZone(GroupRow row, String type) {
+        for (long to : takers(type).stream().sorted(loads.emptiestFirst(type)).toList()) {
+            Optional<Long> from = row.hosts(false).stream()
+                    .filter(host -> row.replicaOn(to) == null && zoneCost(row, host, to) < 0)
+                    .max(loads.emptiestFirst(type));
+            if (from.isPresent() && mayMove(row, to)) {
+                addMove(row, from.get(), to, "too many of its replicas are in zone " + survey.zoneOf(from.get()));
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void evenOut(String type, List<GroupRow> rows) {
+        for (boolean moved = true; moved; ) {
+            moved = moveFromFullestToEmptiest(type, rows);
+        }
+    }
+
+    private boolean moveFromFullestToEmptiest(String type, List<GroupRow> rows) {
+        List<Long> sources = state.hosts().stream()
+                .sorted(loads.emptiestFirst(type).reversed())
+                .toList();
+        for (long to : takers(type).stream().sorted(loads.emptiestFirst(type)).toList()) {
+            for (long from : sources) {
+                Optional<GroupRow> chosen = loads.evensOut(type, from, to)
+                        ? rows.stream()
+                                .filter(row -> row.replicaOn(from) != null
+                                        && row.replicaOn(to) == null
+                                        && mayMove(row, to)
+                                        && zoneCost(row, from, to) <= 0)
+                                .findFirst()
+                        : Optional.empty();
+                if (chosen.isPresent()) {
+                    rows.remove(chosen.get());
+                    addMove(chosen.get(), from, to, "the hosts' shares are uneven");
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private boolean mayMove(GroupRow row, long to) {
+        return failures.barring(row, to) == null && rooms().fits(row, to);
+    }
+
+    /** Reports an obstacle for each group that should move to a host but is blocked by a recently failed move. */
+    private void noteBarredMoves(String type, List<GroupRow> rows) {
+        for (long to : takers(type)) {
+            for (GroupRow row : rows) {
+                FailedMove failure = failures.barring(row, to);
+                if (failure != null
+                        && row.replicaOn(to) == null
+                        && row.hosts().stream()
+                                .anyMatch(from -> zoneCost(row, from, to) < (loads.evensOut(type, from, to) ? 1 : 0))) {
+                    obstacles.add("\"" + row.name() + "\" waits, since " + failure.describe());
+                    break;
+                }
+            }
+        }
+    }
+
+    private void spreadLeaders() {
+        if (survey.agreedLeaderZone(state.hosts()).isEmpty()) {
+            return;
+        }
+        List<GroupRow> rows = movable.values().stream().flatMap(List::stream).toList();
+        for (GroupRow row : rows) {
+            long current = row.leaderHost();
+            long best = loads.bestLeader(row.hosts(false));
+            if (loads.isOutsideLeaderZone(current) != loads.isOutsideLeaderZone(best)
+                    || loads.leaders(current) - loads.leaders(best) >= 2) {
+                add(row, row.hosts(false), replicasOf(row), 0, best);
+            }
+        }
+        for (long host : state.hosts()) {
+            if (steps.isEmpty()) {
+                passLeadershipAlong(host, rows);
+            }
+        }
+    }
+
+    /**
+     * Looks for a chain of leadership transfers from a host to one that leads at least two groups fewer. This balances
+     * hosts that have no group in common.
+     */
+    private void passLeadershipAlong(long first, List<GroupRow> rows) {
+        Map<Long, GroupRow> reachedBy = new HashMap<>();
+        Deque<Long> open = new ArrayDeque<>(List.of(first));
+        for (Long host = open.poll(); host != null; host = open.poll()) {
+            if (loads.leaders(first) - loads.leaders(host) >= 2) {
+                long next = host;
+                for (GroupRow row = reachedBy.get(next); row != null; row = reachedBy.get(next)) {
+                    add(row, row.hosts(false), replicasOf(row), 0, next);
+                    next = row.leaderHost();
+                }
+                return;
+            }
+            for (GroupRow row : rows) {
+                for (long other : row.leaderHost() == host ? row.hosts(false) : List.<Long>of()) {
+                    if (other != first
+                            && loads.isOutsideLeaderZone(other) == loads.isOutsideLeaderZone(first)
+                            && reachedBy.putIfAbsent(other, row) == null) {
+                        open.add(other);
+                    }
+                }
+            }
+        }
+    }
+
+    // ---- steps
+
+    private void addMove(GroupRow row, long from, long to, String reason) {
+        reasons.put(row.name(), reason);
+        add(row, with(without(row.hosts(false), from), to), replicasOf(row), to);
+    }
+
+    /** Adds a step unless the group already has that layout or would have no host. Returns whether a step was added. */
+    private boolean add(GroupRow row, List<Long> hosts, int replicas, long target) {
+        long leader = row.leaderHost();
+        return !hosts.isEmpty()
+                && add(row, hosts, replicas, target, hosts.contains(leader) ? leader : loads.bestLeader(hosts));
+    }
+
+    private boolean add(GroupRow row, List<Long> hosts, int replicas, long target, long leader) {
+        // Count a non-voting host until it is removed as lost, unless it is unreachable and its replica has a
+        // successor.
+        long waiting = row.replicas().stream()
+                .map(ReplicaRow::host)
+                .filter(host -> survey.members().contains(host)
+                        && !state.hosts().contains(host)
+                        && (target == 0 || survey.answers(host)))
+                .count();
+        int minVoters = (int) Math.min(replicas, state.hosts().size() + waiting);
+        GroupLayout next = new GroupLayout(hosts, new ReplicaAssignment(replicas, minVoters, leader, target));
+        if (next.hosts().equals(row.hosts(false)) && next.assignment().equals(row.assignment())) {
+            return false;
+        }
+        loads.add(row.traits().type(), row.hosts(false), row.leaderHost(), -1);
+        loads.add(row.traits().type(), hosts, leader, 1);
+        if (target != 0 && target != row.target()) {
+            rooms().reserve(row, target);
+        }
+        return steps.add(new Rearrange.Step(row, next));
+    }
+
+    /**
+     * Returns the number of moves that each host is receiving. Moves of leaderless groups transfer nothing, and are not
+     * counted so that they do not block others.
+     */
+    private Map<Long, Integer> movesTo() {
+        Map<Long, Integer> counts = new HashMap<>();
+        state.groups().values().stream()
+                .filter(row -> row.target() != 0 && survey.leaderOf(row) != 0)
+                .forEach(row -> counts.merge(row.target(), share(row, row.target()), Integer::sum));
+        return counts;
+    }
+
+    /**
+     * Returns how many of the target's move slots a move takes. A retried move takes all, since it may have failed
+     * because of a concurrent one.
+     */
+    private int share(GroupRow row, long target) {
+        return failures.rank(row, target) > 0 ? MOVES_PER_HOST : 1;
+    }
+
+    /**
+     * Splits the steps into those that start now and those that wait. A move waits for its best target rather than use
+     * another, from which the replica would have to move again.
+     *
+     * @param needed the number of essential steps; the later ones only improve zones, balance or leaders
+     */
+    private PlacementPlan schedule(int needed, Set<Long> failed) {
+        boolean copying = steps.stream()
+                        .anyMatch(step -> step.layout().assignment().target()
+                                        != step.expected().target()
+                                && missesCopy(step.expected()))
+                || state.groups().values().stream()
+                        .anyMatch(row -> row.target() != 0 && survey.leaderOf(row) != 0 && missesCopy(row));
+        Map<Long, Integer> moves = movesTo();
+        List<Rearrange.Step> due = new ArrayList<>();
+        List<Rearrange.Step> later = new ArrayList<>();
+        for (int i = 0; i < steps.size(); i++) {
+            Rearrange.Step step = steps.get(i);
+            GroupRow row = step.expected();
+            long target = step.layout().assignment().target();
+            boolean waits = (copying && i >= needed)
+                    || (state.paused() && !missesCopy(row) && !failed.contains(row.id()))
+                    || (target != 0
+                            && target != row.target()
+                            && moves.merge(target, share(row, target), Integer::sum) > MOVES_PER_HOST);
+            (waits ? later : due).add(step);
+        }
+        return new PlacementPlan(due, later, obstacles, reasons, lacksHeap);
+    }
+
+    private static List<Long> with(List<Long> hosts, long added) {
+        return Stream.concat(hosts.stream(), Stream.of(added)).toList();
+    }
+
+    private static List<Long> without(List<Long> hosts, long removed) {
+        return hosts.stream().filter(host -> host != removed).toList();
+    }
+}

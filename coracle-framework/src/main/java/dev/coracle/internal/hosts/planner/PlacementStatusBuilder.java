@@ -1,0 +1,167 @@
+package dev.coracle.internal.hosts.planner;
+
+import dev.coracle.PlacementDetails;
+import dev.coracle.PlacementStatus;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaAssignment;
+import dev.coracle.internal.status.DefaultPlacementDetails;
+import dev.coracle.node.text.Phrase;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Builds the placement status for operators from the catalogue, the hosts' profiles and the plan. */
+public record PlacementStatusBuilder(CatalogueState state, HostProfileSurvey survey, PlacementPlan plan) {
+    /** Returns the placement status, with {@code doubts} listed before the other obstacles. */
+    public PlacementStatus status(List<String> doubts, Function<GroupRow, Duration> ageOfMove) {
+        FailedMoves failures = new FailedMoves(survey);
+        return new PlacementStatus(
+                state.paused(),
+                survey.members().stream().map(id -> host(id, failures)).toList(),
+                state.groups().values().stream().map(this::group).toList(),
+                state.groups().values().stream()
+                        .filter(row -> row.target() != 0 || !row.hosts(true).isEmpty())
+                        .map(row -> new PlacementStatus.Move(row.name(), row.hosts(true), row.target()))
+                        .toList(),
+                planned(),
+                Stream.concat(doubts.stream(), obstacles().stream()).toList(),
+                details(ageOfMove, failures));
+    }
+
+    private PlacementDetails details(Function<GroupRow, Duration> ageOfMove, FailedMoves failures) {
+        Map<Long, PlacementDetails.Room> rooms = new HashMap<>();
+        survey.profiles()
+                .forEach((id, profile) -> rooms.put(id, profile.figures().room()));
+        rooms.values().removeIf(HostResourceReport.UNKNOWN.room()::equals);
+        Map<String, PlacementDetails.Size> sizes = new HashMap<>();
+        Map<String, PlacementDetails.Progress> progress = new HashMap<>();
+        for (GroupRow row : state.groups().values()) {
+            survey.reportedSize(row).ifPresent(size -> sizes.put(row.name(), size));
+            if (row.target() != 0) {
+                progress.put(
+                        row.name(),
+                        new DefaultPlacementDetails.MoveProgress(
+                                receivedBytes(row), ageOfMove.apply(row), lastFailure(row, failures.of(row))));
+            }
+        }
+        ZoneRisks zones = new ZoneRisks(state, survey);
+        return new DefaultPlacementDetails(rooms, sizes, progress, zones.atRisk(), zones.warnings());
+    }
+
+    private long receivedBytes(GroupRow row) {
+        HostResourceReport.Arrival arrival = survey.arrivalOf(row);
+        if (arrival == null) {
+            return survey.figuresOf(row.target()).sizes().containsKey(row.id())
+                    ? survey.sizeOf(row).bytes()
+                    : 0;
+        }
+        return arrival.bytes();
+    }
+
+    private String lastFailure(GroupRow row, List<FailedMove> earlier) {
+        String trouble = survey.troubleOfMove(row);
+        HostResourceReport.Arrival arrival = survey.arrivalOf(row);
+        if (trouble != null) {
+            return trouble;
+        } else if (arrival != null && !arrival.failure().isEmpty()) {
+            return arrival.failure();
+        }
+        return earlier.stream()
+                .reduce((first, second) -> second)
+                .map(last -> "an earlier move to " + MemberIds.nameOf(last.host()) + " was undone: " + last.reason())
+                .orElse("");
+    }
+
+    private boolean waitsForPause(GroupRow row) {
+        return state.paused() && !survey.missesCopy(row, state.hosts());
+    }
+
+    /** Returns the reasons why groups are not placed as they should be, one sentence each. */
+    public List<String> obstacles() {
+        List<String> obstacles = new ArrayList<>();
+        long waiting = planned().stream()
+                .filter(move -> waitsForPause(state.require(move.group())))
+                .count();
+        if (waiting > 0) {
+            obstacles.add("moves are paused, and " + waiting + " groups wait for that to end");
+        }
+        for (GroupRow row : state.groups().values()) {
+            String trouble = survey.troubleOfMove(row);
+            if (row.assignment() != null && row.hosts().stream().noneMatch(survey::answers)) {
+                obstacles.add("no host of \"" + row.name() + "\" answers; they are " + row.hosts()
+                        + (row.hosts().stream().anyMatch(survey.members()::contains)
+                                ? ". Start them"
+                                : ", and were removed. Only a backup has its state"));
+            } else if (trouble != null) {
+                obstacles.add("the move of \"" + row.name() + "\" is undone "
+                        + (waitsForPause(row) ? "after the pause unless this ends: " : "unless this ends soon: ")
+                        + trouble);
+            }
+        }
+        List<Long> silent = state.hosts().stream()
+                .filter(host -> !survey.answers(host) && !survey.older().contains(host))
+                .toList();
+        for (long host : survey.members()) {
+            if (!silent.isEmpty()
+                    && !state.hosts().contains(host)
+                    && survey.figuresOf(host).awaitsVote()) {
+                obstacles.add(MemberIds.nameOf(host) + " gets no vote, and so no replicas, while the hosts " + silent
+                        + " do not answer. Start them, or remove them as lost");
+            }
+        }
+        state.deletions().pending().forEach((name, deletion) -> {
+            if (deletion.awaited().stream().noneMatch(survey::answers)) {
+                obstacles.add(deletion.describe());
+            }
+        });
+        obstacles.addAll(plan.obstacles());
+        return obstacles;
+    }
+
+    private PlacementStatus.Host host(long id, FailedMoves failures) {
+        String silence = survey.older().contains(id) ? "it " + Phrase.OLDER_HOST.words() : Phrase.HOST_SILENT.words();
+        HostProfile profile = survey.profiles().get(id);
+        String problem = profile == null ? silence : profile.shortage();
+        if (problem.isEmpty() && !state.hosts().contains(id)) {
+            problem = "it does not vote";
+        } else if (problem.isEmpty() && state.groups().census().replicasOn(id) >= CatalogueState.MAX_REPLICAS) {
+            problem = "it runs " + CatalogueState.MAX_REPLICAS + " replicas";
+        } else if (problem.isEmpty() && failures.barsAll(id)) {
+            problem = "a recent move to it has failed";
+        }
+        return new PlacementStatus.Host(
+                id,
+                survey.zoneOf(id),
+                state.groups().census().replicasOn(id),
+                profile == null ? 0 : profile.leading().size(),
+                problem);
+    }
+
+    private PlacementStatus.Group group(GroupRow row) {
+        ReplicaAssignment assignment = row.assignment();
+        return new PlacementStatus.Group(
+                row.name(), assignment == null ? 0 : assignment.replicas(), row.hosts(), survey.leaderOf(row));
+    }
+
+    /** Returns the planned moves, without the steps that change no hosts. */
+    private List<PlacementStatus.Move> planned() {
+        return Stream.concat(plan.due().stream(), plan.later().stream())
+                .filter(step -> !step.layout().hosts().equals(step.expected().hosts(false)))
+                .map(PlacementStatusBuilder::move)
+                .toList();
+    }
+
+    private static PlacementStatus.Move move(Rearrange.Step step) {
+        List<Long> from = new ArrayList<>(step.expected().hosts());
+        from.removeAll(step.layout().hosts());
+        return new PlacementStatus.Move(
+                step.expected().name(), from, step.layout().assignment().target());
+    }
+}

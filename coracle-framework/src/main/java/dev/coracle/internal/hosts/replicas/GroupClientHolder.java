@@ -1,0 +1,33 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.internal.request.LeaderRoute;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds a host's route to one group and its client for that group. Each is created on first use, and lives as long as
+ * the group's slot. Thread-safe.
+ */
+public final class GroupClientHolder {
+    private final AtomicReference<@Nullable LeaderRoute> route = new AtomicReference<>();
+    private final AtomicReference<@Nullable Object> client = new AtomicReference<>();
+
+    /** Returns the route for the host's own requests to the group's leader, creating it if necessary. */
+    LeaderRoute route(Supplier<LeaderRoute> newRoute) {
+        return once(route, newRoute);
+    }
+
+    /** Returns the application's client for the group, creating it if necessary. */
+    public Object client(Supplier<Object> newClient) {
+        return once(client, newClient);
+    }
+
+    private static <T> T once(AtomicReference<@Nullable T> place, Supplier<T> factory) {
+        if (place.get() == null) {
+            place.compareAndSet(null, factory.get());
+        }
+        return Objects.requireNonNull(place.get());
+    }
+}

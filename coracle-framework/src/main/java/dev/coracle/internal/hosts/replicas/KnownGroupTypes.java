@@ -1,0 +1,32 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.GroupTraits;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The group types and group declarations that were configured on a host's builder. */
+public interface KnownGroupTypes {
+    /** Returns the plans of the declared groups, by group name. */
+    Map<String, ReplicaStartSettings> plans();
+
+    /**
+     * Returns the plan for a group that this host does not declare, or null if it lacks the type. Called on the root
+     * group's worker.
+     */
+    @Nullable
+    ReplicaStartSettings planFor(GroupRow row);
+
+    /** Returns the traits of a type, or null if this host does not have the type. */
+    @Nullable
+    GroupTraits traitsOf(String type);
+
+    /** Returns the replica count of each type, by type name; 0 means a replica on every host. */
+    Map<String, Integer> replicas();
+
+    /** Returns whether a type was registered for groups that are created at run time. */
+    boolean isRegistered(String type);
+
+    /** Returns whether the commands of any type have effects. */
+    boolean hasEffects();
+}

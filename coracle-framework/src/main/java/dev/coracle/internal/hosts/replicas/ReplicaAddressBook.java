@@ -1,0 +1,45 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.local.GroupAddressBook;
+import java.util.Objects;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/** Resolves the members of a hosted group to the addresses of their hosts. */
+record ReplicaAddressBook(GroupAddressBook hosts, GroupRow row) implements GroupAddressBook {
+    @Override
+    public String ownAddress() {
+        return hosts.ownAddress();
+    }
+
+    @Override
+    public @Nullable String addressOf(long id) {
+        return hosts.addressOf(ReplicaRow.hostOf(id));
+    }
+
+    @Override
+    public SortedMap<Long, String> recorded() {
+        SortedMap<Long, String> addresses = MemberIds.byId();
+        for (ReplicaRow replica : row.replicas()) {
+            addresses.put(replica.memberId(), Objects.requireNonNullElse(addressOf(replica.memberId()), ""));
+        }
+        return addresses;
+    }
+
+    /** Does nothing, because the root group has already connected the hosts. */
+    @Override
+    public void connectRecorded() {}
+
+    @Override
+    public boolean isReachableElsewhere(long id, String address) {
+        return hosts.isReachableElsewhere(ReplicaRow.hostOf(id), address);
+    }
+
+    @Override
+    public long silentNanos(long id) {
+        return hosts.silentNanos(ReplicaRow.hostOf(id));
+    }
+}

@@ -1,0 +1,95 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.member.GroupCallDispatcher;
+import dev.coracle.internal.request.CodecTaskQueue;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Failure;
+import dev.coracle.raft.RawNode;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Handles the calls to a hosted replica. Commands go through the group's queue, since application code validates them.
+ */
+public final class ReplicaCallHandler implements CallHandler {
+    public static final String MEMBERS_FOLLOW_HOSTS =
+            "the members of a hosted group follow its hosts: let a host join, leave or be removed instead";
+
+    private final GroupCallDispatcher group;
+    private final RaftNodeHolder node;
+    private final CodecTaskQueue queue;
+    private final BooleanSupplier inTransit;
+
+    /**
+     * Creates the call handler of a replica.
+     *
+     * @param inTransit whether the replica is being moved and may stop at any moment, which would leave the outcome of
+     *     a forwarded request unknown
+     */
+    ReplicaCallHandler(
+            GroupCallDispatcher group, RaftNodeHolder node, CodecTaskQueue queue, BooleanSupplier inTransit) {
+        this.group = group;
+        this.node = node;
+        this.inTransit = inTransit;
+        this.queue = queue;
+    }
+
+    @Override
+    public boolean isEssential(int kind) {
+        return CallKind.of(kind).isEssential();
+    }
+
+    @Override
+    public boolean neverBlocks(int kind) {
+        return CallKind.of(kind).isCommand() || kind == CallKind.QUERY.number();
+    }
+
+    @Override
+    public void handle(long from, int kind, byte[] request, Responder responder) {
+        CallKind call = CallKind.of(kind);
+        if (call.needsSettledReplica() && inTransit.getAsBoolean()) {
+            responder.answer(TaskCodec.failure(
+                    new Failure(Failure.Kind.NOT_LEADER, node.leader(), "the replica there is being moved")));
+        } else if (call.isCommand()) {
+            queue.add(new Command(from, kind, request, responder));
+        } else if (from == RawNode.NONE && call.changesMembers()) {
+            responder.answer(TaskCodec.failure(ReplyCallbacks.refused(MEMBERS_FOLLOW_HOSTS)));
+        } else {
+            group.handle(from, kind, request, responder);
+        }
+    }
+
+    private final class Command implements CodecTaskQueue.Task {
+        private final long from;
+        private final int kind;
+        private final byte[] request;
+        private final Responder responder;
+
+        Command(long from, int kind, byte[] request, Responder responder) {
+            this.from = from;
+            this.kind = kind;
+            this.request = request;
+            this.responder = responder;
+        }
+
+        @Override
+        public void run() {
+            try {
+                group.handle(from, kind, request, responder);
+            } catch (RuntimeException | Error e) {
+                responder.unknown("the request failed: " + ApplicationCodeGuard.describe(e));
+            }
+        }
+
+        @Override
+        public void abandon() {
+            responder.answer(
+                    TaskCodec.failure(ReplyCallbacks.failure(Failure.Kind.OVERLOADED, CodecTaskQueue.BLOCKED)));
+        }
+    }
+}

@@ -1,0 +1,74 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.internal.catalogue.ReplicaRow;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The lifecycle state of the replica in a {@link ReplicaSlot}.
+ *
+ * <pre>{@code
+ * Vacant           -> Starting   the catalogue places a replica here
+ * Vacant           -> Refused    the group cannot be created
+ * Starting         -> Started    the replica is assembled
+ * Starting         -> Refused    its type, its state machine or its restored log is missing or wrong
+ * Started          -> GivenUp    an arriving replica does not fit
+ * Vacant           -> GivenUp    an arriving replica did not fit in the host's previous run
+ * GivenUp          -> Starting   a restart, or the replica is to stay after all
+ * Started, Refused -> Starting   a restart
+ * any              -> Vacant     the catalogue no longer has the replica
+ * }</pre>
+ *
+ * <p>Invariant: {@link Started} is left only when the replica is down and has released its files.
+ */
+sealed interface ReplicaSlotState {
+    /** The catalogue places no replica on this host. */
+    record Vacant() implements ReplicaSlotState {}
+
+    /** The replica is about to start, or is starting. */
+    record Starting(ReplicaRow placed) implements ReplicaSlotState {}
+
+    /**
+     * The replica cannot start. It is tried again only on a restart, or when the catalogue places another replica here.
+     */
+    record Refused(@Nullable ReplicaRow placed, String problem) implements ReplicaSlotState {}
+
+    /** An arriving replica was aborted, and waits for its move to be undone. See {@link IncomingReplicaGuard}. */
+    record GivenUp(ReplicaRow placed, String problem) implements ReplicaSlotState {}
+
+    /**
+     * The replica has started. It may have stopped since.
+     *
+     * @param problem the error if the slot's worker has thrown since the start, and otherwise null
+     */
+    record Started(
+            ReplicaRow placed,
+            StartedReplica started,
+            @Nullable String problem) implements ReplicaSlotState {}
+
+    /** Returns the replica that this slot's files belong to, or null if there is none. */
+    default @Nullable ReplicaRow placed() {
+        return null;
+    }
+
+    default @Nullable StartedReplica started() {
+        return null;
+    }
+
+    default @Nullable String problem() {
+        return null;
+    }
+
+    default ReplicaSlotState withProblem(String problem) {
+        return this instanceof Started last
+                ? new Started(last.placed(), last.started(), problem)
+                : new Refused(placed(), problem);
+    }
+
+    default ReplicaSlotState withoutProblem() {
+        if (this instanceof Started last) {
+            return new Started(last.placed(), last.started(), null);
+        }
+        ReplicaRow replica = placed();
+        return replica == null ? new Vacant() : new Starting(replica);
+    }
+}

@@ -1,0 +1,102 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.GroupCounts;
+import dev.coracle.Usage;
+import dev.coracle.internal.status.WarningClassifier;
+import dev.coracle.node.text.Phrase;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+
+/**
+ * Summarizes the status samples of all replicas on a host as a few warnings and counts.
+ *
+ * @param elsewhere the number of groups that run only on other hosts
+ */
+record ReplicaStatusSummary(long host, List<ReplicaStatusSample> samples, int elsewhere) {
+    /** The maximum number of groups whose warnings are listed, and of limits whose usage is listed. */
+    private static final int MAX_LISTED = 5;
+
+    List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        sumUp(
+                ReplicaStatusSample::hasStopped,
+                (first, more) -> "has stopped" + (more > 0 ? ", as have " + more + " more" : "")
+                        + "; the status of the groups says why",
+                warnings);
+        sumUp(
+                ReplicaStatusSample::isLeaderless,
+                (first, more) -> "knows no leader" + (more > 0 ? ", nor do " + more + " more" : ""),
+                warnings);
+        sumUp(
+                sample -> sample.isBehind(host)
+                        && !WarningClassifier.hangs(sample.status().warnings()),
+                (first, more) ->
+                        "is catching up" + (more > 0 ? ", as are " + more + " more" : "") + ": " + first.delay(),
+                warnings);
+        List<ReplicaStatusSample> warning = matching(
+                        sample -> !sample.status().warnings().isEmpty())
+                .stream()
+                .sorted(Comparator.comparing(
+                        sample -> !WarningClassifier.hangs(sample.status().warnings())))
+                .toList();
+        for (ReplicaStatusSample sample : warning.subList(0, Math.min(MAX_LISTED, warning.size()))) {
+            sample.status()
+                    .warnings()
+                    .forEach(text -> warnings.add(subject(sample) + "warns: " + WarningClassifier.ofReplica(text)));
+        }
+        if (warning.size() > MAX_LISTED) {
+            warnings.add(
+                    warning.size() - MAX_LISTED + " more replicas have warnings; the status of the groups has them");
+        }
+        return warnings;
+    }
+
+    /** Adds one warning for all replicas that meet a condition. It names the first replica and counts the others. */
+    private void sumUp(
+            Predicate<ReplicaStatusSample> condition,
+            BiFunction<ReplicaStatusSample, Integer, String> text,
+            List<String> warnings) {
+        List<ReplicaStatusSample> found = matching(condition);
+        if (!found.isEmpty()) {
+            warnings.add(subject(found.get(0)) + text.apply(found.get(0), found.size() - 1));
+        }
+    }
+
+    static String subject(ReplicaStatusSample sample) {
+        return Phrase.REPLICA.words() + '"' + sample.status().name() + "\" ";
+    }
+
+    GroupCounts counts() {
+        Predicate<ReplicaStatusSample> leads = sample -> sample.status().leader() == host;
+        return new GroupCounts(
+                matching(sample -> sample.status().clusterId() != 0).size() + elsewhere,
+                matching(leads).size(),
+                matching(leads.and(ReplicaStatusSummary::stalls)).size(),
+                matching(ReplicaStatusSample::isLeaderless).size(),
+                matching(ReplicaStatusSample::hasStopped).size(),
+                matching(sample -> sample.isBehind(host)).size());
+    }
+
+    private static boolean stalls(ReplicaStatusSample sample) {
+        List<String> warnings = sample.status().warnings();
+        return WarningClassifier.hangs(warnings) || WarningClassifier.storesNothing(warnings);
+    }
+
+    /** Returns the usage of the limits that are closest to being reached, each labeled with its group's name. */
+    List<Usage> usage() {
+        return samples.stream()
+                .flatMap(sample -> sample.usage().stream()
+                        .map(each -> new Usage(
+                                sample.status().name() + ": " + each.name(), each.usedBytes(), each.limitBytes())))
+                .sorted(Comparator.comparingDouble(each -> -(double) each.usedBytes() / Math.max(1, each.limitBytes())))
+                .limit(MAX_LISTED)
+                .toList();
+    }
+
+    private List<ReplicaStatusSample> matching(Predicate<ReplicaStatusSample> condition) {
+        return samples.stream().filter(condition).toList();
+    }
+}

@@ -1,0 +1,254 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.DiskStateMachine;
+import dev.coracle.StateMachine;
+import dev.coracle.internal.backup.RestoredGroupBootstrap;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.SeedReplica;
+import dev.coracle.internal.checkpoint.CheckpointDirectories;
+import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
+import dev.coracle.internal.checkpoint.DiskStateMachineManager;
+import dev.coracle.internal.directory.CodecSchemaFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.EffectAgreementFile;
+import dev.coracle.internal.local.MemberStores;
+import dev.coracle.internal.state.SkippedEntryFiles;
+import dev.coracle.node.Disk;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.shared.HostStorage;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The storage that a host's replicas share: the data directory, the log, and a {@link CodecSchemaFile} for each type.
+ * Thread-safe.
+ */
+public final class SharedReplicaFiles {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    /** An upper bound on the log's overhead for a few entries and their hard state. */
+    public static final int SLACK_BYTES = 4 << 10;
+
+    private final Disk disk;
+    private final DataDirectory directory;
+    private final HostStorage storage;
+    private final Map<String, CodecSchemaFile> shapes;
+
+    /** Completes when no hung state machine can write to the directory any more. Guarded by {@code this}. */
+    private CompletableFuture<?> released = CompletableFuture.completedFuture(VoidResult.DONE);
+
+    /**
+     * The keys of the replicas that backups are reading, once per reader. Guarded by itself, like {@link #dropLater}.
+     */
+    private final List<Long> kept = new ArrayList<>();
+
+    private final Set<Long> dropLater = new HashSet<>();
+
+    /**
+     * Creates the shared storage of a host's replicas.
+     *
+     * @param shapes the codec schema files, by type name
+     */
+    public SharedReplicaFiles(
+            Disk disk, DataDirectory directory, HostStorage storage, Map<String, CodecSchemaFile> shapes) {
+        this.disk = disk;
+        this.directory = directory;
+        this.storage = storage;
+        this.shapes = shapes;
+    }
+
+    /**
+     * Opens a replica's log and snapshot stores. If the replica is the survivor of a recovery, its log is first
+     * converted for the recovered group.
+     */
+    MemberStores open(
+            ReplicaRow replica,
+            @Nullable SeedReplica seed,
+            StateMachine<?, ?> applied,
+            StateMachine<?, ?> machine,
+            DiskStateMachineManager.MemberServices member)
+            throws StorageException {
+        long key = replica.key();
+        MemberStores.LogOpener log = () -> {
+            if (seed != null && seed.term() > 0 && storage.lastTerm(key) <= seed.term()) {
+                recover(replica, seed);
+            }
+            return storage.openLog(key);
+        };
+        return applied instanceof DiskStateMachine<?, ?> onDisk
+                ? MemberStores.ofCheckpoints(
+                        onDisk, disk, storage.directoryOf(key), storage.snapshotFiles(key), log, member)
+                : MemberStores.ofStreams(storage.snapshots(key), machine, log);
+    }
+
+    /**
+     * Commits all entries in a survivor's log, and appends the entries that make it the only member. A crash may leave
+     * any part of this done.
+     */
+    private void recover(ReplicaRow replica, SeedReplica seed) throws StorageException {
+        try (LogStore log = storage.openLog(replica.key())) {
+            LogStore.Recovered found = log.recover(0);
+            if (found.hardState().term() > seed.term()) {
+                // Nothing to do: the replica has campaigned since the recovery, so the recovery is durable.
+                return;
+            }
+            agreementsOf(replica.key()).beforeRecovery(found.lastIndex());
+            List<Entry> entries = RestoredGroupBootstrap.ofRecovery(replica.memberId(), seed.term(), log);
+            if (!log.makeRoom(0, entries.stream().mapToLong(Entry::encodedSize).sum() + SLACK_BYTES)) {
+                throw new StorageException("the log has no room for the recovery at present") {
+                    private static final long serialVersionUID = 1L;
+
+                    @Override
+                    public boolean isTemporary() {
+                        return true;
+                    }
+                };
+            }
+            log.append(0, new HardState(seed.term(), 0, found.lastIndex() + entries.size()), entries);
+            log.syncCommit();
+        }
+    }
+
+    /** Opens a new log for a restore, under a replica key that has no files yet. */
+    public LogStore openNewLog(long key) throws StorageException {
+        if (key <= HostStorage.ROOT || storage.keysWithFiles().contains(key)) {
+            throw new StorageException("key: " + key + " must be one that has no files");
+        }
+        return storage.openLog(key);
+    }
+
+    /** Returns the snapshot store for a log from {@link #openNewLog}. It also accepts a streamed checkpoint. */
+    public SnapshotStore newSnapshots(long key) throws StorageException {
+        return CheckpointSnapshotStore.forStreams(new CheckpointDirectories(disk, storage.snapshotFiles(key)));
+    }
+
+    /** Verifies a replica's log and snapshot, which may take minutes, and returns a description of any damage. */
+    public Optional<String> findDamage(long key) {
+        CheckpointDirectories checkpoints = new CheckpointDirectories(disk, storage.snapshotsForReading(key));
+        // Close it before use, so that it deletes no files.
+        checkpoints.close();
+        try {
+            SnapshotMetadata snapshot = storage.verify(key);
+            if (snapshot.index() > 0) {
+                try (SnapshotStore.Source source =
+                        CheckpointSnapshotStore.forStreams(checkpoints).open(0, snapshot.id())) {
+                    source.data().transferTo(OutputStream.nullOutputStream());
+                }
+            }
+            return Optional.empty();
+        } catch (StorageException | IOException e) {
+            // Keep only the first sentence. The rest is advice for a standalone member, such as to start with an empty
+            // directory.
+            return Optional.of(String.valueOf(e.getMessage()).split("\\. ", 2)[0]);
+        }
+    }
+
+    LoadingMarkerFile loadingMark(long key) {
+        return new LoadingMarkerFile(disk, storage.directoryOf(key));
+    }
+
+    SkippedEntryFiles skipFiles(long key) {
+        return new SkippedEntryFiles(disk, storage.directoryOf(key));
+    }
+
+    long lastTerm(long key) {
+        try {
+            return storage.lastTerm(key);
+        } catch (StorageException closed) {
+            return 0;
+        }
+    }
+
+    /** Stores the codec schemas of all types. Called before the first replica starts. */
+    void storeShapes() {
+        shapes.values().forEach(CodecSchemaFile::store);
+    }
+
+    void onUndecodableData(String type) {
+        Objects.requireNonNull(shapes.get(type)).onUndecodableData();
+    }
+
+    /** Deletes the files of all replicas whose keys are not in the set. Those keys are never reused. */
+    void dropAllBut(Set<Long> listed) throws StorageException {
+        for (long key : storage.keysWithFiles()) {
+            if (key != HostStorage.ROOT && !listed.contains(key)) {
+                drop(key);
+            }
+        }
+    }
+
+    /** Delays any {@link #drop} of a replica until the returned action is run. */
+    Runnable keep(long key) {
+        synchronized (kept) {
+            kept.add(key);
+        }
+        return () -> {
+            boolean due;
+            synchronized (kept) {
+                kept.remove(Long.valueOf(key));
+                due = dropLater.remove(key);
+            }
+            if (due) {
+                drop(key);
+            }
+        };
+    }
+
+    /** Deletes the files of a stopped replica, or defers that while a backup reads them. */
+    public void drop(long key) {
+        synchronized (kept) {
+            if (kept.contains(key)) {
+                dropLater.add(key);
+                return;
+            }
+        }
+        try {
+            storage.drop(key);
+        } catch (StorageException e) {
+            LOG.warn(
+                    "{} cannot be deleted, and the next start tries again: {}",
+                    storage.directoryOf(key),
+                    e.getMessage());
+        }
+    }
+
+    /** Returns the extent of a replica's log, which is empty once the host has stopped. */
+    HostStorage.Extent extent(long key) {
+        try {
+            return storage.extent(key);
+        } catch (StorageException closed) {
+            return HostStorage.Extent.EMPTY;
+        }
+    }
+
+    synchronized void keepLockedUntil(CompletableFuture<?> filesReleased) {
+        released = CompletableFuture.allOf(released, filesReleased);
+        directory.keepLockedUntil(released);
+    }
+
+    long usableBytes() {
+        return directory.usableBytes();
+    }
+
+    public EffectAgreementFile agreementsOf(long key) {
+        return EffectAgreementFile.ofReplica(disk, storage.directoryOf(key));
+    }
+}

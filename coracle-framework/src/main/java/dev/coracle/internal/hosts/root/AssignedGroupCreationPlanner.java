@@ -1,0 +1,69 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.GroupLayout;
+import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.planner.PlacementPlanner;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * Chooses the hosts of declared groups whose type has a replica count. A majority of the hosts must have the type and
+ * free capacity.
+ *
+ * @param replicas the replica counts, by type name
+ */
+record AssignedGroupCreationPlanner(HostProfileCollector survey, Map<String, Integer> replicas)
+        implements GroupCreationPlanner {
+    @Override
+    public void draft(CatalogueState state, CatalogueCommand.Declare missing, Consumer<Draft> next) {
+        survey.ask(answers -> next.accept(draft(state, missing, answers)));
+    }
+
+    private Draft draft(CatalogueState state, CatalogueCommand.Declare missing, HostProfileSurvey answers) {
+        List<Long> silent = answers.silent();
+        if (!silent.isEmpty() && !state.hasAssignments()) {
+            // Wait for all hosts, because the first assigned group raises the cluster's format level.
+            return new Draft(
+                    null,
+                    Map.of(),
+                    "the first group with a number of replicas needs all hosts, and these do not answer or run an older Coracle: "
+                            + silent,
+                    false);
+        }
+        PlacementPlanner planner = new PlacementPlanner(state, answers);
+        List<GroupDeclaration> possible = new ArrayList<>();
+        Map<String, GroupLayout> layouts = new TreeMap<>();
+        Map<String, List<Long>> lacking = new TreeMap<>();
+        String reason = "";
+        boolean needsHosts = false;
+        for (GroupDeclaration declared : missing.declarations()) {
+            String type = declared.traits().type();
+            List<Long> without = state.hosts().stream()
+                    .filter(host -> answers.lacks(host, type))
+                    .toList();
+            if (planner.takers(type).size() > state.hosts().size() / 2) {
+                try {
+                    layouts.putAll(planner.place(declared, Objects.requireNonNull(replicas.get(type))));
+                    possible.add(declared);
+                } catch (IllegalArgumentException full) {
+                    reason = full.getMessage() + ". Add hosts";
+                    needsHosts = true;
+                }
+            } else if (without.isEmpty()) {
+                reason = "too few hosts can take \"" + declared.name() + "\": " + planner.refusals(type, List.of());
+            } else {
+                lacking.put(type, without);
+            }
+        }
+        CatalogueCommand command =
+                new CatalogueCommand.Place(new CatalogueCommand.Declare(possible, missing.seed()), layouts);
+        return new Draft(possible.isEmpty() ? null : command, lacking, reason, needsHosts);
+    }
+}

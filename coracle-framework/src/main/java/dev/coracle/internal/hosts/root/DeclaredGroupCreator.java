@@ -1,0 +1,110 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.member.MemberResources;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates the groups that a host declares. It uses one {@link GroupDeclarationProposer} for groups that run on every host, and one for
+ * groups with a replica count. Thread-safe.
+ */
+public final class DeclaredGroupCreator {
+    private final CommandSender<CatalogueCommand, String> commands;
+    private final GroupTypeSurvey types;
+    private final AssignedGroupCreationPlanner assignments;
+    private final MemberResources resources;
+
+    /** A random seed for the groups' cluster IDs, so that those differ between clusters. */
+    private final long seed;
+
+    private final List<GroupDeclarationProposer> declarers = new CopyOnWriteArrayList<>();
+
+    /** The latest catalogue state, or null during log replay. Used only on the root group's worker. */
+    private @Nullable CatalogueState state;
+
+    DeclaredGroupCreator(
+            CommandSender<CatalogueCommand, String> commands,
+            GroupTypeSurvey types,
+            AssignedGroupCreationPlanner assignments,
+            MemberResources resources,
+            long seed) {
+        this.commands = commands;
+        this.types = types;
+        this.assignments = assignments;
+        this.resources = resources;
+        this.seed = seed;
+    }
+
+    /**
+     * Creates the declared groups that do not exist yet. If all exist, no other host is contacted.
+     *
+     * @return a future that completes with {@link GroupCatalogue#ACCEPTED} once this host has seen them all, or with the
+     *     reason why they were refused; it fails only if the root group stops
+     */
+    public CompletableFuture<String> declare(List<GroupDeclaration> declarations) {
+        Map<Boolean, List<GroupDeclaration>> assigned = declarations.stream()
+                .collect(Collectors.partitioningBy(declared ->
+                        assignments.replicas().containsKey(declared.traits().type())));
+        CompletableFuture<String> onEveryHost = declare(assigned.getOrDefault(false, List.of()), types);
+        List<GroupDeclaration> others = assigned.getOrDefault(true, List.of());
+        return others.isEmpty()
+                ? onEveryHost
+                : onEveryHost.thenCombine(
+                        declare(others, assignments),
+                        (first, second) -> first.equals(GroupCatalogue.ACCEPTED) ? second : first);
+    }
+
+    private CompletableFuture<String> declare(List<GroupDeclaration> declarations, GroupCreationPlanner drafter) {
+        GroupDeclarationProposer declarer = new GroupDeclarationProposer(
+                new CatalogueCommand.Declare(declarations, seed),
+                commands,
+                drafter,
+                resources.worker,
+                resources.timing);
+        declarers.add(declarer);
+        resources.worker.execute(() -> {
+            if (state != null) {
+                declarer.onState(state);
+            }
+        });
+        var unused = resources
+                .lifecycle
+                .stopped()
+                .thenAccept(reason -> declarer.outcome()
+                        .completeExceptionally(new IllegalStateException("the host has stopped: " + reason.text())));
+        return declarer.outcome().whenComplete((result, failure) -> declarers.remove(declarer));
+    }
+
+    /** Returns a future that completes when any pending declaration has to wait for other hosts. */
+    public CompletableFuture<?> blocked() {
+        return CompletableFuture.anyOf(
+                declarers.stream().map(GroupDeclarationProposer::blocked).toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Returns whether declared groups of a type are waiting for more hosts to have that type. */
+    public boolean othersLack(String type) {
+        return declarers.stream().anyMatch(declarer -> declarer.othersLack(type));
+    }
+
+    /** Passes a catalogue state to the pending declarations, after the host has acted on it. */
+    void onState(CatalogueState current) {
+        state = current;
+        declarers.forEach(declarer -> declarer.onState(current));
+    }
+
+    /** Returns warnings that explain why declared groups do not exist yet. */
+    List<String> warnings() {
+        return declarers.stream()
+                .flatMap(declarer -> declarer.warnings().stream())
+                .toList();
+    }
+}

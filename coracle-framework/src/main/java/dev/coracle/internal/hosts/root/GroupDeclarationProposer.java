@@ -1,0 +1,171 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.settings.MemberTiming;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/**
+ * Proposes a host's group declarations until the catalogue has them or contradicts them. A declaration waits until a
+ * majority of the hosts has its type, so a release that is tried on one host leaves nothing behind. Runs on the root
+ * group's worker.
+ */
+final class GroupDeclarationProposer {
+    /**
+     * The maximum backoff between surveys, in election timeouts. It can be long, since the host that completes a
+     * majority declares immediately.
+     */
+    private static final int MAX_PAUSE = 8;
+
+    private final CatalogueCommand.Declare command;
+    private final CommandSender<CatalogueCommand, String> commands;
+    private final GroupCreationPlanner drafter;
+    private final World.Worker worker;
+    private final MemberTiming timing;
+    private final CompletableFuture<String> outcome = new CompletableFuture<>();
+
+    /** Completes when all missing groups are waiting for more hosts, or for other hosts to get their types. */
+    private final CompletableFuture<VoidResult> blocked = new CompletableFuture<>();
+
+    private CatalogueState state = CatalogueState.EMPTY;
+
+    /** Whether a survey or a proposal is in progress. */
+    private boolean busy;
+
+    /** The number of the current round. A scheduled retry is dropped if another round has started since. */
+    private long round;
+
+    private int pause = 1;
+    private volatile String reason = "the root group has not answered yet";
+
+    /** The types that too few hosts have, each with the hosts that are known to lack it. */
+    private volatile Map<String, List<Long>> lacking = Map.of();
+
+    GroupDeclarationProposer(
+            CatalogueCommand.Declare command,
+            CommandSender<CatalogueCommand, String> commands,
+            GroupCreationPlanner drafter,
+            World.Worker worker,
+            MemberTiming timing) {
+        this.command = command;
+        this.commands = commands;
+        this.drafter = drafter;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    CompletableFuture<String> outcome() {
+        return outcome;
+    }
+
+    CompletableFuture<VoidResult> blocked() {
+        return blocked;
+    }
+
+    boolean othersLack(String type) {
+        return lacking.containsKey(type);
+    }
+
+    List<String> warnings() {
+        if (outcome.isDone()) {
+            return List.of();
+        }
+        List<String> waits = lacking.entrySet().stream()
+                .map(each -> "its groups of the type \"" + each.getKey()
+                        + "\" are created once a majority of the hosts has that" + " type; it is missing on "
+                        + each.getValue().stream().map(MemberIds::nameOf).collect(Collectors.joining(", ")))
+                .toList();
+        return waits.isEmpty() ? List.of("not all declared groups exist yet: " + reason) : waits;
+    }
+
+    void onState(CatalogueState current) {
+        state = current;
+        for (GroupDeclaration declared : command.declarations()) {
+            String conflict = state.conflict(declared);
+            if (conflict != null) {
+                outcome.complete(conflict);
+            }
+        }
+        if (missing().isEmpty()) {
+            outcome.complete(GroupCatalogue.ACCEPTED);
+        }
+        beginRound();
+    }
+
+    private List<GroupDeclaration> missing() {
+        return command.declarations().stream()
+                .filter(declared -> state.awaitsDeclaration(declared.name()))
+                .toList();
+    }
+
+    private void beginRound() {
+        if (!busy && !outcome.isDone() && !state.hosts().isEmpty()) {
+            busy = true;
+            round++;
+            CatalogueState asked = state;
+            drafter.draft(
+                    asked, new CatalogueCommand.Declare(missing(), command.seed()), draft -> onDraft(asked, draft));
+        }
+    }
+
+    private void onDraft(CatalogueState asked, GroupCreationPlanner.Draft draft) {
+        if (outcome.isDone() || !asked.hosts().equals(state.hosts()) || asked.nextGroup() != state.nextGroup()) {
+            busy = false;
+            beginRound();
+            return;
+        }
+        lacking = draft.lacking();
+        CatalogueCommand possible = draft.command();
+        if (possible != null) {
+            commands.proposeOwn(
+                    possible,
+                    ReplyCallbacks.of(
+                            result -> worker.execute(() -> onResult(result)),
+                            failure -> worker.execute(() -> retry(failure.text()))));
+        } else if (draft.lacking().isEmpty() && !draft.needsHosts()) {
+            retry(draft.reason());
+        } else {
+            reason = draft.reason();
+            blocked.complete(VoidResult.DONE);
+            endRound(pause);
+            pause = Math.min(MAX_PAUSE, 2 * pause);
+        }
+    }
+
+    private void onResult(String result) {
+        if (!GroupCatalogue.ACCEPTED.equals(result)) {
+            outcome.complete(result);
+        }
+        boolean reserved = missing().stream()
+                .anyMatch(
+                        declared -> !state.deletions().awaited(declared.name()).isEmpty());
+        retry(reserved ? "a deleted group still has one of the names" : "this host is catching up with the root group");
+    }
+
+    private void retry(String why) {
+        reason = why;
+        endRound(1);
+    }
+
+    private void endRound(int electionTimeouts) {
+        busy = false;
+        long ended = round;
+        worker.schedule(
+                () -> {
+                    if (round == ended) {
+                        beginRound();
+                    }
+                },
+                electionTimeouts * timing.electionNanos());
+    }
+}

@@ -1,0 +1,274 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.hosts.members.HostedMembership;
+import dev.coracle.internal.hosts.members.HostedMembershipPolicy;
+import dev.coracle.internal.hosts.members.ReplicaChangeReporter;
+import dev.coracle.internal.hosts.planner.HostProfile;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.member.GroupContext;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.request.LeaderMembershipPolicy;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Membership;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assembles the components that keep one host's groups in line with the catalogue, and notifies them of its changes.
+ * Thread-safe.
+ */
+public final class HostPlacementServices {
+    private final GroupCatalogue catalogue;
+    private final RaftNodeHolder root;
+    private final MemberResources resources;
+    private final ReplicaChangeReporter reports;
+    private final ReplicaMoveCoordinator mover;
+    private final MoveRequestHandler requests;
+    private final HostProfileCollector survey;
+    private final CatalogueEditor editor;
+    private final Supplier<Membership> hosts;
+    private final ReplacedHostRemover succession;
+    private final HostReplacementGuard joinGuard;
+    private final LeaderRoute route;
+    private final DeclaredGroupCreator declarers;
+    private final LeaderBalancer balancer;
+    private final boolean isRestored;
+
+    /** The membership protocols of the running replicas. */
+    private final List<HostedMembership> protocols = new CopyOnWriteArrayList<>();
+
+    /**
+     * The last catalogue state that the host has acted on, or null during log replay. Used only on the root group's
+     * worker.
+     */
+    private @Nullable CatalogueState state;
+
+    /**
+     * Assembles the placement components of a host.
+     *
+     * @param resources the root group's resources
+     * @param replicas the replica counts of those of this host's types that have one, by type name
+     * @param usesZones whether this host has a zone or a leader zone
+     * @param profile supplies this host's profile
+     */
+    public HostPlacementServices(
+            GroupCatalogue catalogue,
+            GroupEngine<CatalogueCommand, String, ?> root,
+            MemberResources resources,
+            Map<String, Integer> replicas,
+            boolean usesZones,
+            Supplier<HostProfile> profile,
+            LongConsumer refineSizes,
+            ReplicaSurvey replicaSurvey) {
+        this.catalogue = catalogue;
+        this.root = root.node();
+        this.resources = resources;
+        CommandSender<CatalogueCommand, String> commands = root.commands();
+        reports = new ReplicaChangeReporter(root.route(), resources.worker, resources.timing);
+        long id = this.root.id();
+        GroupTypeSurvey types = new GroupTypeSurvey(
+                id, root.context().contacts(), root.context().caller(), resources.worker, resources.timing);
+        hosts = root.replica()::membership;
+        GroupContext context = root.context();
+        isRestored = ClusterIds.isRestored(context.identity().clusterId());
+        ReplicaMoveMonitor watch = new ReplicaMoveMonitor(resources.timing::nanoTime, resources.timing.electionNanos());
+        survey = new HostProfileCollector(
+                id,
+                profile,
+                refineSizes,
+                watch,
+                hosts,
+                context.contacts(),
+                context.caller(),
+                resources.worker,
+                resources.timing);
+        editor = new CatalogueEditor(
+                catalogue::state, this.root, commands, survey, resources.worker, resources.timer, resources.timing);
+        mover = new ReplicaMoveCoordinator(
+                catalogue::state,
+                this.root,
+                commands,
+                survey,
+                editor,
+                hosts,
+                resources.worker,
+                resources.timing,
+                watch,
+                usesZones || !replicas.isEmpty());
+        requests = new MoveRequestHandler(commands, editor, survey, watch);
+        route = root.route();
+        succession = succession(id, root.settings().replaces);
+        joinGuard = new HostReplacementGuard(catalogue::state, hosts, replicaSurvey, resources.timing);
+        declarers = new DeclaredGroupCreator(
+                commands,
+                types,
+                new AssignedGroupCreationPlanner(survey, replicas),
+                resources,
+                context.random().nextLong());
+        balancer = new LeaderBalancer(id, catalogue, hosts, protocols, context, resources.timing);
+    }
+
+    /**
+     * Starts to process catalogue changes. Called once, when the root group's node is running.
+     *
+     * @param host starts and drops replicas, on the root group's worker; it must act only on the states passed to it
+     *     (see {@link CatalogueFeed})
+     */
+    public void start(Consumer<CatalogueState> host) {
+        new CatalogueFeed(catalogue, resources.worker, current -> {
+                    boolean isUrgent = state == null || concernsMoves(state, current);
+                    CatalogueState last = state;
+                    state = current;
+                    host.accept(current);
+                    protocols.forEach(this::update);
+                    declarers.onState(current);
+                    mover.onState(last, current, isUrgent);
+                })
+                .start(Objects.requireNonNull(root.get()), resources.timing.clock());
+        resources.worker.execute(succession::watch);
+    }
+
+    private static boolean concernsMoves(CatalogueState before, CatalogueState after) {
+        return !before.hosts().equals(after.hosts())
+                || before.paused() != after.paused()
+                || after.groups().changedSince(before.groups()).stream()
+                        .anyMatch(name -> before.group(name) != null && after.group(name) != null);
+    }
+
+    public CatalogueEditor editor() {
+        return editor;
+    }
+
+    /** Reports to the catalogue that this host's replica of a deleted group has stopped permanently. */
+    public void report(CatalogueCommand.Dropped.Stop drop) {
+        reports.add(drop);
+    }
+
+    public CatalogueState catalogue() {
+        return catalogue.state();
+    }
+
+    public DeclaredGroupCreator declarers() {
+        return declarers;
+    }
+
+    public LeaderBalancer balancer() {
+        return balancer;
+    }
+
+    public MoveRequestHandler requests() {
+        return requests;
+    }
+
+    public HostProfileCollector survey() {
+        return survey;
+    }
+
+    public ReplicaMoveCoordinator mover() {
+        return mover;
+    }
+
+    /** Returns a future that completes when the host that this host replaces, if any, has been removed. */
+    public CompletableFuture<VoidResult> replacedHostRemoved() {
+        return succession.done();
+    }
+
+    /**
+     * Removes a host that this leader has demoted for a joining host, once it has no replicas. A joiner of release
+     * a5da3a54 would not remove it.
+     */
+    void removeWhenReleased(long joiner, long replaced) {
+        resources.worker.execute(succession(joiner, replaced)::watch);
+    }
+
+    private ReplacedHostRemover succession(long joiner, long replaced) {
+        return new ReplacedHostRemover(
+                joiner, replaced, hosts, catalogue::state, route, resources.worker, resources.timing);
+    }
+
+    HostReplacementGuard joinGuard() {
+        return joinGuard;
+    }
+
+    private void update(HostedMembership protocol) {
+        GroupRow row = state == null ? null : state.group(protocol.row().name());
+        if (row != null && row.clusterId() == protocol.row().clusterId()) {
+            protocol.onRow(row);
+        }
+    }
+
+    /**
+     * Returns warnings about declared groups that do not exist yet and blocked joins. On the root group's leader, they
+     * also cover placement obstacles.
+     */
+    public List<String> warnings() {
+        List<String> warnings = new ArrayList<>(declarers.warnings());
+        warnings.addAll(joinGuard.warnings());
+        if (root.leader() == root.id()) {
+            if (!hasAlwaysBeenAlone()) {
+                warnings.addAll(mover.warnings());
+            }
+            for (long learner : hosts.get().configuration().learners()) {
+                // Skip assigned groups: the mover reports those, since it knows whether they are merely being moved.
+                List<GroupRow> groups = catalogue.state().groupsOn(learner).stream()
+                        .filter(row -> row.assignment() == null)
+                        .toList();
+                if (!groups.isEmpty()) {
+                    warnings.add(RootGroupMembershipPolicy.notReleased(learner, groups)
+                            + ". Repair those groups. If its files are gone, remove it as lost");
+                }
+            }
+        }
+        return warnings;
+    }
+
+    /**
+     * Returns whether the cluster has only ever had this host. Such a cluster, as on a developer's machine, is
+     * unreplicated on purpose.
+     */
+    private boolean hasAlwaysBeenAlone() {
+        MemberTable table = hosts.get().table();
+        return table.members().size() == 1 && table.removed().isEmpty() && !isRestored;
+    }
+
+    /** Returns the membership rules for a hosted group's leader. */
+    public LeaderMembershipPolicy rules(GroupRow row) {
+        return new HostedMembershipPolicy(catalogue, row.name(), row.clusterId());
+    }
+
+    /** Creates a replica's membership protocol, which receives catalogue changes until the replica stops. */
+    public HostedMembership protocol(GroupRow row, GroupEngine<?, ?, ?> group, MemberResources groupResources) {
+        HostedMembership protocol = new HostedMembership(
+                row,
+                group.node(),
+                group.replica(),
+                group::taskContext,
+                group.route(),
+                group.newPromotion(0),
+                reports,
+                groupResources.worker,
+                groupResources.timing);
+        protocols.add(protocol);
+        var unused = groupResources.lifecycle.stopped().thenRun(() -> protocols.remove(protocol));
+        // Update it now, because the row may have changed since the host decided to start the replica.
+        resources.worker.execute(() -> update(protocol));
+        return protocol;
+    }
+}

@@ -1,0 +1,110 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.status.ReplicaReport;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Prevents a joining host from removing the former host at its address if a group would lose its majority. The old
+ * volume may merely be unmounted, and a removed host can never return. Thread-safe.
+ */
+final class HostReplacementGuard {
+
+    private static final int MAX_NAMED_GROUPS = 5;
+
+    /**
+     * How long a refusal stays in the warnings, in request timeouts. A host that is still trying to join retries
+     * sooner.
+     */
+    private static final int WARNING_TIMEOUTS = 2;
+
+    private record Refused(long former, String text, long atNanos) {}
+
+    private final Supplier<CatalogueState> catalogue;
+    private final Supplier<Membership> membership;
+    private final ReplicaSurvey survey;
+    private final MemberTiming timing;
+
+    private volatile @Nullable Refused last;
+
+    HostReplacementGuard(
+            Supplier<CatalogueState> catalogue,
+            Supplier<Membership> membership,
+            ReplicaSurvey survey,
+            MemberTiming timing) {
+        this.catalogue = catalogue;
+        this.membership = membership;
+        this.survey = survey;
+        this.timing = timing;
+    }
+
+    /** Returns a future for the reason why the former host must not be removed, or the empty string if it may be. */
+    CompletableFuture<String> refusal(long former, long deadlineNanos) {
+        List<GroupRow> rows = catalogue.get().groupsOn(former);
+        List<Long> others = membership.get().table().members().keySet().stream()
+                .filter(id -> id != former)
+                .toList();
+        long nanos = Math.max(1, Math.min(GroupAddressBook.TIMEOUT.toNanos(), (deadlineNanos - timing.nanoTime()) / 3));
+        return survey.ask(rows.isEmpty() ? List.of() : others, Duration.ofNanos(nanos))
+                .thenApply(answers -> {
+                    List<String> groups = rows.stream()
+                            .filter(row -> decidesMajority(former, voters(row, answers), others))
+                            .map(GroupRow::name)
+                            .toList();
+                    return groups.isEmpty() ? "" : refuse(former, groups);
+                });
+    }
+
+    private static List<Long> voters(GroupRow row, ReplicaSurvey.Answers answers) {
+        return answers.of(row).entrySet().stream()
+                // Ignore replicas that are still arriving, which may have applied only their group's first
+                // configuration.
+                .filter(each -> each.getValue().lastVoters().contains(each.getKey()))
+                .map(Map.Entry::getValue)
+                .max(Comparator.comparingLong(report -> report.status().applied()))
+                .map(ReplicaReport::lastVoters)
+                .orElseGet(() -> row.hosts().stream()
+                        .filter(host -> host != row.target())
+                        .toList());
+    }
+
+    private static boolean decidesMajority(long former, List<Long> voters, List<Long> others) {
+        return voters.contains(former)
+                && voters.stream().filter(others::contains).count() == voters.size() / 2;
+    }
+
+    private String refuse(long former, List<String> groups) {
+        String text = MemberIds.nameOf(former) + " had this address, and " + RefusalPhrase.FORMER_HOST_NEEDED.words()
+                + ": "
+                + String.join(", ", groups.subList(0, Math.min(MAX_NAMED_GROUPS, groups.size())))
+                + (groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "")
+                + ". Start it with its volume. If that is gone, run `cluster remove --lost " + former
+                + "`, and then recover or restore those groups";
+        last = new Refused(former, text, timing.nanoTime());
+        return text;
+    }
+
+    List<String> warnings() {
+        Refused refused = last;
+        MemberTable.Details former =
+                refused == null ? null : membership.get().table().member(refused.former);
+        return refused == null
+                        || former == null
+                        || timing.nanoTime() - refused.atNanos > WARNING_TIMEOUTS * timing.requestNanos()
+                ? List.of()
+                : List.of("a new host waits to join at " + former.address() + ": " + refused.text);
+    }
+}

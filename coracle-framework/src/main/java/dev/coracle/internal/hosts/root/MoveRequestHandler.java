@@ -1,0 +1,155 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.planner.PlacementPlanner;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.node.Reply;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+
+/**
+ * Handles operators' requests to start, cancel or pause replica moves. A request that changes nothing writes no log
+ * entry, and so does not raise the format level. Thread-safe.
+ */
+public final class MoveRequestHandler {
+    private static final String CANCELLED = "an operator has cancelled it";
+
+    private final CommandSender<CatalogueCommand, String> commands;
+    private final CatalogueEditor editor;
+    private final HostProfileCollector survey;
+    private final ReplicaMoveMonitor watch;
+    private final MemberTiming timing;
+
+    MoveRequestHandler(
+            CommandSender<CatalogueCommand, String> commands,
+            CatalogueEditor editor,
+            HostProfileCollector survey,
+            ReplicaMoveMonitor watch) {
+        this.commands = commands;
+        this.editor = editor;
+        this.survey = survey;
+        this.watch = watch;
+        timing = editor.timing();
+    }
+
+    /** Starts to move a group's replica between two hosts, and replies once the move has begun. */
+    public void move(String group, long from, long to, Reply<VoidResult> reply) {
+        rearrange(group, (planner, row) -> planner.move(row, from, to), "an operator has asked for it", reply);
+    }
+
+    /** Cancels a group's move, and replies once the target is marked as leaving. */
+    public void cancel(String group, Reply<VoidResult> reply) {
+        rearrange(
+                group,
+                (planner, row) -> {
+                    Rearrange.Step step = planner.cancel(row);
+                    watch.onCancel(row, CANCELLED);
+                    return step;
+                },
+                CANCELLED,
+                reply);
+    }
+
+    /** Pauses or resumes automatic replica moves. */
+    public void setPaused(boolean paused, Reply<VoidResult> reply) {
+        editor.catchUp(timing.nanoTime() + timing.requestNanos() / 2, ReplyCallbacks.onDone(reply, state -> {
+            if (state.paused() == paused) {
+                reply.done(VoidResult.DONE);
+            } else {
+                propose(new CatalogueCommand.Pause(paused), () -> {}, reply);
+            }
+        }));
+    }
+
+    /**
+     * Checks that the replicas of the drained hosts can move to the remaining voters, and otherwise refuses to demote
+     * those hosts.
+     */
+    void checkDrain(List<Long> drained, List<Long> voters, long deadlineNanos, Reply<VoidResult> caller) {
+        Reply<VoidResult> reply = editor.bounded(deadlineNanos, caller);
+        editor.schedule(
+                () -> plan(() -> editor.state().withHosts(voters), reply, (planner, answers) -> {
+                    for (long id : drained) {
+                        if (editor.state().paused() && answers.answers(id)) {
+                            throw new IllegalArgumentException("moves are paused, so " + MemberIds.nameOf(id)
+                                    + " cannot give up its replicas; resume them first");
+                        }
+                    }
+                    planner.requireRoomFor(drained);
+                    reply.done(VoidResult.DONE);
+                }),
+                0);
+    }
+
+    private void rearrange(
+            String group,
+            BiFunction<PlacementPlanner, GroupRow, Rearrange.Step> decision,
+            String reason,
+            Reply<VoidResult> reply) {
+        BiConsumer<PlacementPlanner, HostProfileSurvey> decide = (planner, answers) -> {
+            Rearrange.Step step = decision.apply(planner, editor.state().require(group));
+            propose(new Rearrange(List.of(step)), () -> PlacementLogger.onStep(step, answers, reason), reply);
+        };
+        Runnable begin = () -> editor.catchUp(
+                timing.nanoTime() + timing.requestNanos() / 4,
+                ReplyCallbacks.onDone(reply, current -> plan(editor::state, reply, decide)));
+        if (editor.hold().isHeld()) {
+            editor.hold().delay(timing.requestDeadlineNanos(), begin);
+        } else {
+            begin.run();
+        }
+    }
+
+    /** Surveys the hosts and calls {@code decide}, which refuses the request by throwing an exception. */
+    private void plan(
+            Supplier<CatalogueState> state, Reply<?> reply, BiConsumer<PlacementPlanner, HostProfileSurvey> decide) {
+        long retryNanos = Math.min(2 * timing.electionNanos(), timing.requestNanos() / 4);
+        plan(state, false, timing.nanoTime() + retryNanos, reply, decide);
+    }
+
+    /**
+     * Surveys and decides, and retries for a while if a heap seems too small. A long log inflates a replica's estimated
+     * size until the hosts take snapshots.
+     */
+    private void plan(
+            Supplier<CatalogueState> state,
+            boolean refine,
+            long retryUntilNanos,
+            Reply<?> reply,
+            BiConsumer<PlacementPlanner, HostProfileSurvey> decide) {
+        survey.ask(refine, answers -> {
+            PlacementPlanner planner = new PlacementPlanner(state.get(), answers);
+            try {
+                decide.accept(planner, answers);
+            } catch (RuntimeException impossible) {
+                if (planner.lacksHeap() && timing.nanoTime() - retryUntilNanos < 0) {
+                    editor.schedule(() -> plan(state, true, retryUntilNanos, reply, decide), timing.tickNanos());
+                } else {
+                    reply.failed(ReplyCallbacks.refused(String.valueOf(impossible.getMessage())));
+                }
+            }
+        });
+    }
+
+    private void propose(CatalogueCommand command, Runnable onAccepted, Reply<VoidResult> reply) {
+        commands.proposeOwn(command, ReplyCallbacks.onDone(reply, result -> {
+            if (result.equals(GroupCatalogue.ACCEPTED)) {
+                onAccepted.run();
+                reply.done(VoidResult.DONE);
+            } else {
+                reply.failed(ReplyCallbacks.refused(result));
+            }
+        }));
+    }
+}

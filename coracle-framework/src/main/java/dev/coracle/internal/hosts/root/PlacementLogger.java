@@ -1,0 +1,83 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.hosts.planner.FreeCapacity;
+import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs a message for each replica move, and for each creation and deletion of a group. */
+final class PlacementLogger {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private PlacementLogger() {}
+
+    /** Logs a placement step. Called on the host that proposed the step, since only that host knows the reason. */
+    static void onStep(Rearrange.Step step, HostProfileSurvey answers, String reason) {
+        GroupRow row = step.expected();
+        List<Long> hosts = step.layout().hosts();
+        long target = step.layout().assignment().target();
+        if (target == 0 && row.target() != 0) {
+            LOG.warn("group \"{}\": its move to {} is undone: {}", row.name(), MemberIds.nameOf(row.target()), reason);
+        } else if (target != row.target()) {
+            long bytes = answers.sizeOf(row).bytes();
+            LOG.info(
+                    "group \"{}\": a move{} to {} begins, from the hosts {} to {}: {}",
+                    row.name(),
+                    bytes == 0 ? "" : " of " + FreeCapacity.text(bytes),
+                    MemberIds.nameOf(target),
+                    row.hosts(),
+                    hosts,
+                    reason);
+        } else if (!hosts.equals(row.hosts(false))) {
+            LOG.info("group \"{}\": its hosts change from {} to {}: {}", row.name(), row.hosts(false), hosts, reason);
+        }
+    }
+
+    /**
+     * Logs a creation, a deletion or the end of a move. Called on the root group's leader for each changed row. A shard
+     * set is logged once, for its first shard.
+     */
+    static void onChange(@Nullable GroupRow old, @Nullable GroupRow row, Duration ageOfMove) {
+        if (old != null && (row == null || row.id() != old.id()) && isFirst(old)) {
+            LOG.info("{}: deleted on request", nameOfSet(old));
+        }
+        if (row == null) {
+            return;
+        }
+        if (old == null || old.clusterId() != row.clusterId()) {
+            if (row.isRestored()) {
+                LOG.info("group \"{}\": created on the hosts {} by a restore or a recovery", row.name(), row.hosts());
+            } else if (isFirst(row)) {
+                LOG.info(
+                        "{}: created with the type \"{}\" {}",
+                        nameOfSet(row),
+                        row.traits().type(),
+                        row.created() ? "on request" : "as declared");
+            }
+        } else if (old.target() != row.target() && row.hosts(false).contains(old.target())) {
+            LOG.info(
+                    "group \"{}\": its move to {} has ended after {} ms; its hosts are {}",
+                    row.name(),
+                    MemberIds.nameOf(old.target()),
+                    ageOfMove.toMillis(),
+                    row.hosts(false));
+        }
+    }
+
+    private static boolean isFirst(GroupRow row) {
+        return GroupNames.numberOf(row.name()) == 0;
+    }
+
+    private static String nameOfSet(GroupRow row) {
+        String set = GroupNames.setOf(row.name());
+        return (set.equals(row.name()) ? "group" : "shards") + " \"" + set + '"';
+    }
+}

@@ -1,0 +1,82 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.membership.RemoveMemberTask;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfState;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Removes the host that a joining host has replaced, once no group has a replica there. The join only demotes it to a
+ * learner, so that one group that cannot change its members does not block the others from getting their new voter.
+ * Runs on the root group's worker, on both the joiner and the leader that added it.
+ */
+final class ReplacedHostRemover {
+    private final long host;
+    private final long replaced;
+    private final Supplier<Membership> membership;
+    private final Supplier<CatalogueState> catalogue;
+    private final LeaderRoute root;
+    private final World.Worker worker;
+    private final MemberTiming timing;
+    private final CompletableFuture<VoidResult> done = new CompletableFuture<>();
+
+    /**
+     * Creates the remover for one joining host.
+     *
+     * @param replaced the ID of the replaced host, or 0 if {@code host} replaces none
+     */
+    ReplacedHostRemover(
+            long host,
+            long replaced,
+            Supplier<Membership> membership,
+            Supplier<CatalogueState> catalogue,
+            LeaderRoute root,
+            World.Worker worker,
+            MemberTiming timing) {
+        this.host = host;
+        this.replaced = replaced;
+        this.membership = membership;
+        this.catalogue = catalogue;
+        this.root = root;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    /** Returns a future that completes when there is no host left to remove. */
+    CompletableFuture<VoidResult> done() {
+        return done;
+    }
+
+    /** Polls until the replaced host can be removed, and removes it. */
+    void watch() {
+        ConfState hosts = membership.get().configuration();
+        // IDs are assigned in ascending order, so a host cannot have replaced one with a higher ID.
+        if (replaced == 0
+                || replaced >= host
+                || (hosts.contains(host)
+                        && (!hosts.contains(replaced) || hosts.voters().contains(replaced)))
+                || membership.get().table().removed().contains(host)) {
+            done.complete(VoidResult.DONE);
+        } else if (hosts.contains(host)
+                && hosts.learners().contains(replaced)
+                && catalogue.get().groupsOn(replaced).isEmpty()) {
+            Reply<VoidResult> again = ReplyCallbacks.of(removed -> watchLater(), failure -> watchLater());
+            new RetryingRequest<>(root, new RemoveMemberTask(replaced), timing.requestDeadlineNanos(), again).begin();
+        } else {
+            watchLater();
+        }
+    }
+
+    private void watchLater() {
+        worker.schedule(this::watch, 2 * timing.tickNanos());
+    }
+}

@@ -1,0 +1,261 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.PlacementStatus;
+import dev.coracle.World;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueCommand.Dropped;
+import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.planner.PlacementPlanner;
+import dev.coracle.internal.hosts.planner.PlacementStatusBuilder;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Reply;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the planner and proposes its steps while this host leads the root group, and reports the placement status. A new
+ * leader needs only the catalogue to continue. Used only on the root group's worker, except for the public methods.
+ */
+public final class ReplicaMoveCoordinator {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    /**
+     * The longest that a status request waits for a majority of the hosts, since the status must also be available
+     * during an outage.
+     */
+    private static final long MAX_CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
+
+    private static final long LONG_PAUSE_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    private static final int MAX_WARNINGS = 3;
+
+    private final Supplier<CatalogueState> catalogue;
+    private final RaftNodeHolder root;
+    private final CommandSender<CatalogueCommand, String> commands;
+    private final HostProfileCollector survey;
+    private final CatalogueEditor editor;
+    private final Supplier<Membership> hosts;
+    private final World.Worker worker;
+    private final MemberTiming timing;
+
+    private final ReplicaMoveMonitor watch;
+
+    /** Whether this host has a zone, or a type with a replica count. */
+    private final boolean isConfigured;
+
+    /** Whether the next round asks the hosts to refine the estimated sizes of their replicas. */
+    private boolean lacksHeap;
+
+    /** The time at which this host learned that moves are paused. */
+    private long pausedNanos;
+
+    private boolean started;
+
+    /** Whether a planning round is in progress. If the catalogue changes meanwhile, {@link #outdated} is set. */
+    private boolean busy;
+
+    private boolean outdated;
+    private volatile List<String> warnings = List.of();
+
+    ReplicaMoveCoordinator(
+            Supplier<CatalogueState> catalogue,
+            RaftNodeHolder root,
+            CommandSender<CatalogueCommand, String> commands,
+            HostProfileCollector survey,
+            CatalogueEditor editor,
+            Supplier<Membership> hosts,
+            World.Worker worker,
+            MemberTiming timing,
+            ReplicaMoveMonitor watch,
+            boolean isConfigured) {
+        this.catalogue = catalogue;
+        this.root = root;
+        this.commands = commands;
+        this.survey = survey;
+        this.editor = editor;
+        this.hosts = hosts;
+        this.worker = worker;
+        this.timing = timing;
+        this.watch = watch;
+        this.isConfigured = isConfigured;
+    }
+
+    List<String> warnings() {
+        return warnings;
+    }
+
+    /**
+     * Handles a new catalogue state. Planning starts only if the cluster has assignments, replica counts, zones or
+     * deletions.
+     *
+     * @param last the previous state, or null for the first one
+     * @param isUrgent false if groups were only created or deleted, which can wait for the next regular round
+     */
+    void onState(@Nullable CatalogueState last, CatalogueState state, boolean isUrgent) {
+        CatalogueState before = Objects.requireNonNullElse(last, CatalogueState.EMPTY);
+        for (String name : state.groups().changedSince(before.groups())) {
+            GroupRow old = before.group(name);
+            if (last != null && root.leader() == root.id()) {
+                PlacementLogger.onChange(old, state.group(name), old == null ? Duration.ZERO : watch.ageOf(old));
+            }
+            watch.onChange(old, state.group(name));
+        }
+        if (!before.paused()) {
+            pausedNanos = timing.nanoTime();
+        }
+        if (!started && (isConfigured || state.hasAssignments() || state.deleted() > 0)) {
+            started = true;
+            // Plan periodically, because hosts fail and return without any change to the catalogue.
+            worker.repeat(this::check, timing.electionNanos());
+        }
+        if (isUrgent) {
+            check();
+        }
+    }
+
+    private void check() {
+        if (busy) {
+            outdated = true;
+        } else if (started && root.leader() == root.id()) {
+            busy = true;
+            outdated = false;
+            survey.ask(lacksHeap, this::plan);
+        } else {
+            watch.renewPatience();
+            lacksHeap = false;
+            warnings = List.of();
+        }
+    }
+
+    private void plan(HostProfileSurvey answers) {
+        try {
+            CatalogueState state = catalogue.get();
+            begin(overview(state, answers, watch.judge(state, answers)));
+        } catch (RuntimeException e) {
+            // Do not stop this host for a bug in the planner, since each later leader of the root group would stop too.
+            List<String> failure = List.of("no replicas move, since the planning has failed with " + e);
+            if (!failure.equals(warnings)) {
+                LOG.error("the planning of moves has failed", e);
+            }
+            warnings = failure;
+            endRound();
+        }
+    }
+
+    private void begin(PlacementStatusBuilder overview) {
+        warnings = warningsOf(overview);
+        lacksHeap = overview.plan().lacksHeap();
+        List<Rearrange.Step> steps = overview.plan().due();
+        List<Dropped.Stop> orphans = orphans(overview.state());
+        if (!orphans.isEmpty()) {
+            commands.proposeOwn(new Dropped(orphans), ReplyCallbacks.of(result -> endRound(), failure -> endRound()));
+        } else if (steps.isEmpty() || editor.hold().isHeld()) {
+            endRound();
+        } else {
+            // Do not retry on failure: the next round plans again anyway.
+            commands.proposeOwn(
+                    new Rearrange(steps),
+                    ReplyCallbacks.of(
+                            result -> endRound(overview, result.equals(GroupCatalogue.ACCEPTED)),
+                            failure -> endRound(overview, false)));
+        }
+    }
+
+    private List<String> warningsOf(PlacementStatusBuilder overview) {
+        List<String> obstacles = overview.obstacles();
+        List<String> all = new ArrayList<>(
+                obstacles.size() <= MAX_WARNINGS
+                        ? obstacles
+                        : List.of(
+                                obstacles.get(0),
+                                obstacles.size() - 1
+                                        + " more obstacles keep groups from their hosts; `cluster placement` lists them"));
+        if (overview.state().paused() && timing.nanoTime() - pausedNanos >= LONG_PAUSE_NANOS) {
+            all.add("moves have been paused for over an hour; `cluster resume-moves` ends that");
+        }
+        return all;
+    }
+
+    /** Returns stop reports for the replicas of deleted groups on removed hosts, which will never report themselves. */
+    private List<Dropped.Stop> orphans(CatalogueState state) {
+        Set<Long> members = hosts.get().table().members().keySet();
+        return state.deletions().pending().values().stream()
+                .flatMap(deletion -> deletion.awaited().stream()
+                        .filter(host -> !members.contains(host))
+                        .map(host -> new Dropped.Stop(
+                                deletion.row().name(), deletion.row().id(), host, 0)))
+                .toList();
+    }
+
+    /** Logs the steps that the catalogue accepted, which may be only some of them, and ends the round. Thread-safe. */
+    private void endRound(PlacementStatusBuilder overview, boolean tookAll) {
+        worker.execute(() -> {
+            for (Rearrange.Step step : overview.plan().due()) {
+                String name = step.expected().name();
+                GroupRow row = catalogue.get().group(name);
+                if (tookAll
+                        || (row != null && row.hosts(false).equals(step.layout().hosts()))) {
+                    PlacementLogger.onStep(
+                            step,
+                            overview.survey(),
+                            overview.plan().reasons().getOrDefault(name, "the hosts that vote have changed"));
+                }
+            }
+        });
+        endRound();
+    }
+
+    /** Ends the round after a short delay, so that changes to several groups share the next round. Thread-safe. */
+    private void endRound() {
+        worker.schedule(
+                () -> {
+                    busy = false;
+                    if (outdated) {
+                        check();
+                    }
+                },
+                timing.tickNanos() / 2);
+    }
+
+    private static PlacementStatusBuilder overview(
+            CatalogueState state, HostProfileSurvey answers, Map<Long, String> failed) {
+        return new PlacementStatusBuilder(state, answers, new PlacementPlanner(state, answers).plan(failed));
+    }
+
+    /** Replies with the placement status. Without a majority of the hosts, the status says that it may be stale. */
+    public void status(Reply<PlacementStatus> reply) {
+        if (root.get() == null || root.hasStopped()) {
+            reply.failed(root.notRunning());
+            return;
+        }
+        Consumer<List<String>> ask = doubts -> editor.survey(
+                reply,
+                answers ->
+                        reply.done(overview(catalogue.get(), answers, Map.of()).status(doubts, watch::ageOf)));
+        editor.catchUp(
+                timing.nanoTime() + Math.min(timing.requestNanos() / 4, MAX_CATCH_UP_NANOS),
+                ReplyCallbacks.of(
+                        state -> ask.accept(List.of()),
+                        failure -> worker.execute(() -> ask.accept(List.of(failure.text()
+                                + ", so its list of groups may be out of date, and nothing can move")))));
+    }
+}

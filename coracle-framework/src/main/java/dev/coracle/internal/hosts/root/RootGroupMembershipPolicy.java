@@ -1,0 +1,186 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaAssignment;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.membership.NativeMembershipPolicy;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.node.text.Phrase;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The membership rules for the leader of the root group. Its own majority check protects no other group, so a host may
+ * leave only after every group has removed its replica there, after its own check.
+ */
+public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
+    /**
+     * The time that a wait reserves for a last attempt, whose failure is final. Otherwise the caller would see a
+     * timeout instead of the reason.
+     */
+    private static final long LAST_TRY_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
+
+    private static final int MAX_NAMED_GROUPS = 5;
+
+    private static final int GROUPS_PER_TIMEOUT = 32;
+
+    private final GroupCatalogue catalogue;
+    private final Supplier<HostPlacementServices> placement;
+
+    public RootGroupMembershipPolicy(GroupCatalogue catalogue, Supplier<HostPlacementServices> placement) {
+        this.placement = placement;
+        this.catalogue = catalogue;
+    }
+
+    /**
+     * Returns the timeout for removing a host. It grows with the number of groups, since each changes its members twice
+     * and may have to move its leader.
+     */
+    public static Duration removalTimeout(Duration requestTimeout, int groups) {
+        return requestTimeout.compareTo(PendingRequestTracker.MAX_TIMEOUT) > 0
+                ? requestTimeout
+                : requestTimeout.multipliedBy(1 + groups / GROUPS_PER_TIMEOUT);
+    }
+
+    @Override
+    public @Nullable String additionRefusal(long id, String address, Membership members) {
+        int hosts = members.table().members().size();
+        if (hosts >= CatalogueState.MAX_HOSTS
+                && !members.configuration().contains(id)
+                && catalogue.state().hasAssignments()) {
+            return "hosts: the cluster has " + hosts + ", and groups are placed on at most " + CatalogueState.MAX_HOSTS
+                    + "; remove one first";
+        }
+        return id == ReplicaRow.hostOf(id)
+                ? super.additionRefusal(id, address, members)
+                : "id: " + Long.toUnsignedString(id) + " must be at most " + ReplicaRow.MAX_HOST_ID + " for a host";
+    }
+
+    @Override
+    public CompletableFuture<String> lossRefusal(long id, long deadlineNanos) {
+        return placement.get().joinGuard().refusal(id, deadlineNanos);
+    }
+
+    @Override
+    public void onReplaced(long joiner, long replaced) {
+        placement.get().removeWhenReleased(joiner, replaced);
+    }
+
+    @Override
+    public boolean releasesVoters() {
+        return true;
+    }
+
+    @Override
+    public @Nullable String releaseRefusal(List<Long> ids, List<Long> remainingVoters) {
+        CatalogueState state = catalogue.state();
+        for (long id : ids) {
+            for (GroupRow row : state.groupsOn(id)) {
+                ReplicaAssignment assignment = row.assignment();
+                if (assignment != null && assignment.replicas() > remainingVoters.size()) {
+                    return "\"" + row.name() + "\" needs " + assignment.replicas() + " hosts, and without "
+                            + MemberIds.nameOf(id) + " there would be " + remainingVoters.size()
+                            + ". Add a host first, or give its type fewer replicas. If the host's files are gone, remove it as lost";
+                }
+            }
+        }
+        return null;
+    }
+
+    @Override
+    public void checkRelease(List<Long> ids, List<Long> remainingVoters, long deadlineNanos, Reply<VoidResult> reply) {
+        List<Long> drained = ids.stream()
+                .filter(id -> catalogue.state().groupsOn(id).stream().anyMatch(row -> row.assignment() != null))
+                .toList();
+        if (drained.isEmpty()) {
+            reply.done(VoidResult.DONE);
+        } else {
+            placement.get().requests().checkDrain(drained, remainingVoters, deadlineNanos, reply);
+        }
+    }
+
+    @Override
+    public void awaitRelease(LeaderTaskContext local, List<Long> ids, long deadlineNanos, Reply<VoidResult> reply) {
+        long leftNanos = Math.max(0, deadlineNanos - local.clock().nanoTime());
+        Release release = new Release(ids, reply);
+        catalogue.addListener(release);
+        release.run();
+        if (!release.ended.get()) {
+            boolean last = leftNanos < 2 * LAST_TRY_NANOS;
+            Failure.Kind kind = last ? Failure.Kind.REFUSED_TRANSFER : Failure.Kind.UNKNOWN;
+            local.timer().schedule(() -> release.expire(kind), last ? leftNanos / 2 : leftNanos - LAST_TRY_NANOS);
+        }
+    }
+
+    /** Waits until some hosts have no replicas left, checking at each change of the catalogue. */
+    private final class Release implements Runnable {
+        private final List<Long> hosts;
+        private final Reply<VoidResult> reply;
+        private final AtomicBoolean ended = new AtomicBoolean();
+
+        Release(List<Long> hosts, Reply<VoidResult> reply) {
+            this.hosts = hosts;
+            this.reply = reply;
+        }
+
+        @Override
+        public void run() {
+            CatalogueState state = catalogue.state();
+            for (long host : hosts) {
+                if (state.hosts().contains(host) && maybeEnd()) {
+                    reply.failed(ReplyCallbacks.refused(
+                            "another request has promoted " + MemberIds.nameOf(host) + " meanwhile"));
+                }
+            }
+            if (hosts.stream().allMatch(host -> state.groupsOn(host).isEmpty()) && maybeEnd()) {
+                reply.done(VoidResult.DONE);
+            }
+        }
+
+        void expire(Failure.Kind kind) {
+            CatalogueState state = catalogue.state();
+            for (long host : hosts) {
+                List<GroupRow> groups = state.groupsOn(host);
+                if (!groups.isEmpty() && maybeEnd()) {
+                    reply.failed(ReplyCallbacks.failure(kind, stillNeeded(host, groups)));
+                }
+            }
+            run();
+        }
+
+        private boolean maybeEnd() {
+            catalogue.removeListener(this);
+            return ended.compareAndSet(false, true);
+        }
+    }
+
+    private static String stillNeeded(long host, List<GroupRow> groups) {
+        return notReleased(host, groups)
+                + ". Keep it running, and repeat the request; `cluster placement` shows the moves. If a group cannot do without that replica,"
+                + " repair its other replicas or add a host; or promote " + MemberIds.nameOf(host) + " to keep it."
+                + " If its files are gone, remove it as lost";
+    }
+
+    static String notReleased(long host, List<GroupRow> groups) {
+        String names =
+                groups.stream().limit(MAX_NAMED_GROUPS).map(GroupRow::name).collect(Collectors.joining(", "));
+        String more = groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "";
+        return MemberIds.nameOf(host) + " is a learner now, but these groups " + Phrase.STILL_DRAINING.words()
+                + " their replicas there yet: " + names + more;
+    }
+}

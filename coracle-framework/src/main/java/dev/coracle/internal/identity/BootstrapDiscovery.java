@@ -1,0 +1,335 @@
+package dev.coracle.internal.identity;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.Network;
+import dev.coracle.StartException;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.identity.BootstrapProbeResult.Empty;
+import dev.coracle.internal.identity.BootstrapProbeResult.Founder;
+import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.node.MemorySnapshotStore;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides whether a process with an empty data directory bootstraps a new cluster or joins an existing one. All members
+ * are configured with the same list of founders (initial members). The process polls them in rounds, on the thread that
+ * starts the member. The following rules hold despite crashes, delays and lost directories:
+ *
+ * <ol>
+ *   <li><b>No member ID is used twice.</b> A cluster is bootstrapped with the incarnations (directory IDs) of its
+ *       founders. Only the directory with the recorded incarnation takes a founder's ID. Any other directory joins, and
+ *       so gets a new ID from a majority. An incarnation is made durable before it is reported, so a founder that
+ *       crashes keeps its place.
+ *   <li><b>A cluster is bootstrapped only if all founders were empty at the same time.</b> The first founder alone
+ *       decides, after two rounds in which all founders reported the same incarnations. One round is not enough: one
+ *       founder could become a member after responding, and another could lose its directory before responding.
+ *   <li><b>A delayed response cannot revive an earlier cluster.</b> A process discards the result of its own round if,
+ *       during that round, it responded to the first founder's decisive round.
+ * </ol>
+ *
+ * <p>If all founders lose their directories, only members that joined later know of the cluster. Those members prevent
+ * a second cluster if they respond at the addresses of later StatefulSet pods, or if they call a founder during the
+ * request timeout that separates the two rounds.
+ */
+public final class BootstrapDiscovery implements AutoCloseable {
+    /** The action that the process should take, provided that {@link #decide} then returns true. */
+    public sealed interface Outcome {
+        /**
+         * The decision to become one of a cluster's initial members.
+         *
+         * @param incarnations the incarnations of the initial members, in the order of {@code members}
+         */
+        record Found(long clusterId, List<Member> members, List<Long> incarnations) implements Outcome {}
+
+        /** The decision to join an existing cluster through the members at these addresses. */
+        record Join(List<String> addresses) implements Outcome {}
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
+    private static final long MIN_LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MAX_LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /**
+     * Matches the address of a StatefulSet's first pod. The two capturing groups are the text before and after the
+     * ordinal.
+     */
+    private static final Pattern FIRST_POD = Pattern.compile("([^.:]+-)0([.:].*)");
+
+    /**
+     * The number of pods beyond the founders that are probed. With three founders, this covers a cluster of nine
+     * members.
+     */
+    private static final int LATER_PODS = 6;
+
+    private final MemberConfiguration<?, ?, ?> settings;
+    private final World world;
+    private final World.Worker worker;
+    private final CompletableFuture<StopReason> stopped;
+    private final List<String> laterPods;
+    private final BootstrapPortHandler port;
+    private final Network network;
+    private final Caller caller;
+
+    /** The number of decisive requests that this process had responded to when its latest round started. */
+    private long promises;
+
+    /**
+     * The founders, if every round since {@link #emptySinceNanos} has found all of their directories empty. Otherwise
+     * an empty list.
+     */
+    private List<Founder> emptyFounders = List.of();
+
+    private long emptySinceNanos;
+    private String status = "";
+    private String loggedStatus = "";
+    private long loggedNanos;
+
+    /** Opens the Raft port for the search. The data directory must be empty. */
+    public BootstrapDiscovery(
+            MemberConfiguration<?, ?, ?> settings,
+            World world,
+            World.Worker worker,
+            DataDirectory directory,
+            CompletableFuture<StopReason> stopped)
+            throws StartException, StorageException {
+        this.settings = settings;
+        this.world = world;
+        this.worker = worker;
+        this.stopped = stopped;
+        laterPods = laterPods(settings.seedAddresses());
+        loggedNanos = world.clock().nanoTime() - MAX_LOG_INTERVAL_NANOS;
+        while (directory.promisedIncarnation() == 0) {
+            directory.setPromisedIncarnation(world.random().nextLong());
+        }
+        port = new BootstrapPortHandler(settings, directory.promisedIncarnation(), directory.holdsFormerMember());
+        network = bind(directory.promisedIncarnation());
+        try {
+            // Start the transport, because only a started transport reads handshakes, which reveal who is calling.
+            network.transport().start(port);
+            caller = world.networks().caller(settings.channelCredentials, settings.kind);
+        } catch (RuntimeException | Error e) {
+            network.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Returns the addresses of the pods that would follow the founders, if the founders are named like the first pods
+     * of a StatefulSet. Otherwise returns an empty list.
+     */
+    static List<String> laterPods(List<String> founders) {
+        Matcher first = FIRST_POD.matcher(founders.get(0));
+        if (!first.matches()) {
+            return List.of();
+        }
+        int count = founders.size();
+        List<String> pods = IntStream.range(0, count + LATER_PODS)
+                .mapToObj(ordinal -> first.group(1) + ordinal + first.group(2))
+                .toList();
+        return founders.containsAll(pods.subList(0, count)) ? pods.subList(count, pods.size()) : List.of();
+    }
+
+    /**
+     * Binds the Raft port. The incarnation serves as a dummy cluster ID, so that the transport refuses calls from every
+     * real cluster.
+     */
+    private Network bind(long incarnation) throws StartException {
+        try {
+            return world.networks()
+                    .bind(new World.Binding(
+                            Long.MAX_VALUE,
+                            incarnation,
+                            incarnation,
+                            Dialect.NATIVE,
+                            settings.raftAddress,
+                            new MemorySnapshotStore(),
+                            settings.maxSnapshotTransfers,
+                            settings.snapshotBytesPerSecond,
+                            new SplittableRandom(incarnation)::nextInt,
+                            port,
+                            port,
+                            port,
+                            null,
+                            settings.serverCredentials,
+                            settings.channelCredentials));
+        } catch (IOException e) {
+            throw new StartException(
+                    StartException.Kind.ADDRESS,
+                    settings.name("raftAddress") + ": " + e.getMessage()
+                            + ". It must be an address of this machine, with a port on which nothing else listens",
+                    e);
+        }
+    }
+
+    /** Polls the other addresses until it is clear whether to bootstrap or to join. Blocks the calling thread. */
+    public Outcome next() throws StartException {
+        while (true) {
+            if (!status.isEmpty()) {
+                CompletableFuture<Void> pause = new CompletableFuture<>();
+                worker.schedule(() -> pause.complete(null), PAUSE_NANOS);
+                await(pause);
+            }
+            promises = port.promises();
+            boolean decisive = !emptyFounders.isEmpty()
+                    && world.clock().nanoTime() - emptySinceNanos >= settings.requestTimeout.toNanos();
+            Outcome outcome = judge(ask(decisive), decisive);
+            if (outcome != null) {
+                return outcome;
+            }
+        }
+    }
+
+    /**
+     * Commits to the latest outcome, and returns false if that outcome is no longer valid. After a successful call, the
+     * directory is no longer reported as empty.
+     */
+    public boolean decide() {
+        return port.decide(promises);
+    }
+
+    /**
+     * Records what the search is waiting for. The status is logged, reported to callers, and included in the error if
+     * the start is interrupted.
+     */
+    public void waitFor(String what) {
+        status = "it waits for " + what;
+        port.setStatus(status);
+        long sinceNanos = world.clock().nanoTime() - loggedNanos;
+        if (sinceNanos >= (status.equals(loggedStatus) ? MAX_LOG_INTERVAL_NANOS : MIN_LOG_INTERVAL_NANOS)) {
+            loggedStatus = status;
+            loggedNanos += sinceNanos;
+            LOG.info("{} has no data, and {}", settings.ownAddress(), status);
+        }
+    }
+
+    private BootstrapProbeRound ask(boolean decisive) throws StartException {
+        Set<String> addresses = new LinkedHashSet<>(settings.seedAddresses());
+        addresses.addAll(laterPods);
+        addresses.addAll(port.suspects());
+        addresses.remove(settings.ownAddress());
+        Map<String, CompletableFuture<BootstrapProbeResult>> calls = new LinkedHashMap<>();
+        addresses.forEach(address -> calls.put(address, presenceAt(address, decisive)));
+        await(CompletableFuture.allOf(calls.values().toArray(CompletableFuture[]::new)));
+        Map<String, BootstrapProbeResult> answers = new LinkedHashMap<>();
+        calls.forEach((address, call) -> answers.put(address, call.join()));
+        BootstrapProbeRound survey = new BootstrapProbeRound(port.presence(), settings.ignoreCluster, answers);
+        updateSuspects(survey);
+        answers.put(settings.ownAddress(), port.presence());
+        return survey;
+    }
+
+    private CompletableFuture<BootstrapProbeResult> presenceAt(String address, boolean decisive) {
+        byte[] request = new ByteWriter().bool(decisive).toByteArray();
+        return RpcCalls.send(caller, 0, address, CallKind.PRESENCE, request, CALL_TIMEOUT)
+                .thenApply(RpcCalls.decoding(address, BootstrapProbeResult::decode))
+                .exceptionally(error -> RpcCalls.isUnknownKind(CallKind.PRESENCE, RpcCalls.text(error))
+                        ? new BootstrapProbeResult.OlderMember()
+                        : new BootstrapProbeResult.Unknown(RpcCalls.text(error).replace(address + ": ", "")));
+    }
+
+    private void updateSuspects(BootstrapProbeRound survey) {
+        survey.members().forEach((address, member) -> {
+            port.suspect(address);
+            member.peers().forEach(port::suspect);
+        });
+        survey.answers().forEach((address, answer) -> {
+            boolean stranger = answer instanceof InCluster member && !survey.isOurs(member);
+            if (stranger || answer instanceof Empty) {
+                port.clear(address, stranger);
+            }
+        });
+    }
+
+    private @Nullable Outcome judge(BootstrapProbeRound survey, boolean decisive) {
+        List<Founder> emptyBefore = emptyFounders;
+        emptyFounders = List.of();
+        if (survey.clusters().size() > 1) {
+            waitFor("an operator, since there are several clusters: " + survey.clusters()
+                    + ". Empty the directories of the wrong one, or name it in " + settings.name("ignoreCluster"));
+            return null;
+        }
+        Founder self = new Founder(settings.ownAddress(), survey.self().incarnation());
+        for (InCluster member : survey.members().values()) {
+            if (member.founders().contains(self)) {
+                return found(member.clusterId(), member.founders());
+            }
+        }
+        List<String> members = survey.joinAddresses(laterPods);
+        if (!members.isEmpty()) {
+            return new Outcome.Join(members);
+        }
+        List<String> obstacles = survey.obstacles(port.suspects());
+        String decider = settings.seedAddresses().get(0);
+        if (!obstacles.isEmpty()) {
+            waitFor(String.join(", ", obstacles) + ". A cluster is founded only when all of "
+                    + settings.name("founders") + " answer that they are empty");
+            return null;
+        }
+        if (!decider.equals(self.address())) {
+            waitFor(decider + " to found the cluster");
+            return null;
+        }
+        emptyFounders = survey.emptyFounders();
+        if (!emptyFounders.equals(emptyBefore)) {
+            emptySinceNanos = world.clock().nanoTime();
+        } else if (decisive) {
+            return found(ClusterIds.founded(world.timeMillis(), world.random().nextLong()), emptyFounders);
+        }
+        waitFor("calls of an earlier cluster for " + settings.requestTimeout.toMillis()
+                + " ms, and then founds a new one");
+        return null;
+    }
+
+    private static Outcome found(long clusterId, List<Founder> founders) {
+        List<Member> members = new ArrayList<>();
+        founders.forEach(founder -> members.add(Member.voter(members.size() + 1L, founder.address())));
+        return new Outcome.Found(
+                clusterId, members, founders.stream().map(Founder::incarnation).toList());
+    }
+
+    private void await(CompletableFuture<?> step) throws StartException {
+        try {
+            BlockingWaits.duringStart(world.threads(), step, stopped);
+        } catch (StartException e) {
+            throw status.isEmpty() ? e : new StartException(e.kind(), e.getMessage() + "; " + status, e.getCause());
+        }
+    }
+
+    @Override
+    public void close() {
+        try (caller) {
+            network.close();
+        }
+    }
+}

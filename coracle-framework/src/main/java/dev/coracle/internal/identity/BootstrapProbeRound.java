@@ -1,0 +1,123 @@
+package dev.coracle.internal.identity;
+
+import dev.coracle.internal.identity.BootstrapProbeResult.Empty;
+import dev.coracle.internal.identity.BootstrapProbeResult.Founder;
+import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
+import dev.coracle.internal.identity.BootstrapProbeResult.OlderMember;
+import dev.coracle.internal.identity.BootstrapProbeResult.Unknown;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The responses that one round of a {@link BootstrapDiscovery} has collected.
+ *
+ * @param self the state of the local process, which asked
+ * @param ignoredCluster the ID of a cluster that the operator has declared unrelated, or 0
+ * @param answers the responses by address; includes every founder, even {@code self}
+ */
+record BootstrapProbeRound(Empty self, long ignoredCluster, Map<String, BootstrapProbeResult> answers) {
+    private List<String> founders() {
+        return self.configuration().addresses();
+    }
+
+    /**
+     * Returns whether a responding member belongs to the cluster that this process is configured for. The member must
+     * know one of the configured addresses, because a host name may temporarily resolve to an unrelated process.
+     */
+    boolean isOurs(InCluster member) {
+        return member.clusterId() != ignoredCluster
+                && member.configuration()
+                        .clusterName()
+                        .equals(self.configuration().clusterName())
+                && Stream.concat(member.peers().stream(), member.configuration().addresses().stream())
+                        .anyMatch(address -> founders().contains(address) || address.equals(self.address()));
+    }
+
+    /** Returns the responses from members of this cluster, by address. */
+    Map<String, InCluster> members() {
+        Map<String, InCluster> members = new LinkedHashMap<>();
+        answers.forEach((address, answer) -> {
+            if (answer instanceof InCluster member && isOurs(member)) {
+                members.put(address, member);
+            }
+        });
+        return members;
+    }
+
+    /** Returns the addresses of the responding {@link #members}, grouped by their hexadecimal cluster ID. */
+    Map<String, List<String>> clusters() {
+        Map<String, List<String>> clusters = new LinkedHashMap<>();
+        members()
+                .forEach((address, member) -> clusters.computeIfAbsent(
+                                Long.toHexString(member.clusterId()), id -> new ArrayList<>())
+                        .add(address));
+        return clusters;
+    }
+
+    /**
+     * Returns the addresses through which to join. An address that was learned only from a caller is not trusted for
+     * this. Members of older versions are the last resort, because they do not report their cluster, and an emptied one
+     * may have bootstrapped its own.
+     */
+    List<String> joinAddresses(Collection<String> laterPods) {
+        List<String> known = members().keySet().stream()
+                .filter(address -> founders().contains(address) || laterPods.contains(address))
+                .toList();
+        return known.isEmpty()
+                ? founders().stream()
+                        .filter(address -> answers.get(address) instanceof OlderMember)
+                        .toList()
+                : known;
+    }
+
+    /** Returns the reasons why no cluster may be bootstrapped yet, with one message per address. */
+    List<String> obstacles(Collection<String> suspects) {
+        List<String> obstacles = new ArrayList<>();
+        answers.forEach((address, answer) -> {
+            String obstacle =
+                    founders().contains(address) || suspects.contains(address) || answer instanceof OlderMember
+                            ? obstacle(address, answer)
+                            : "";
+            if (!obstacle.isEmpty()) {
+                obstacles.add(address + " (" + obstacle + ")");
+            }
+        });
+        return obstacles;
+    }
+
+    private String obstacle(String address, BootstrapProbeResult answer) {
+        if (answer instanceof Unknown unknown) {
+            return unknown.reason();
+        }
+        if (answer instanceof InCluster member) {
+            return "a member of the cluster \"" + member.configuration().clusterName() + "\" with the id "
+                    + Long.toHexString(member.clusterId()) + " and the members " + member.peers();
+        }
+        if (!(answer instanceof Empty empty)) {
+            return "a member of an older version";
+        }
+        if (!empty.address().equals(address)) {
+            return "the process there advertises " + empty.address() + ", which must be spelled as in the list";
+        }
+        if (!empty.configuration().equals(self.configuration())) {
+            return "it has other settings: the name \"" + empty.configuration().clusterName() + "\" and the founders "
+                    + empty.configuration().addresses();
+        }
+        return empty.objection();
+    }
+
+    /** Returns the founders that reported an empty data directory. */
+    List<Founder> emptyFounders() {
+        List<Founder> empties = new ArrayList<>();
+        for (String address : founders()) {
+            if (answers.get(address) instanceof Empty empty) {
+                empties.add(new Founder(address, empty.incarnation()));
+            }
+        }
+        return empties;
+    }
+}

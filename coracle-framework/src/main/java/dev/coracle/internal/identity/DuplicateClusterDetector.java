@@ -1,0 +1,200 @@
+package dev.coracle.internal.identity;
+
+import dev.coracle.Member;
+import dev.coracle.StartException;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.node.Clock;
+import dev.coracle.node.StorageException;
+import dev.coracle.transport.grpc.Handshake;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects a founder (initial member) that has bootstrapped a second cluster because its data directory was emptied, and
+ * stops it when the original cluster calls. The stop is recorded in the directory, so a restart does not bring the
+ * second cluster back.
+ *
+ * <p>An unrelated cluster may also call a reused address. The member therefore stops only if all evidence fits an
+ * emptied founder, and otherwise logs a warning. A new single-member cluster with the name and address of an older one
+ * also fits the evidence. Only the operator can resolve that case, with {@code RaftBuilder.ignoreCluster}.
+ */
+public final class DuplicateClusterDetector {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+    private static final int MAX_CLUSTERS = 10;
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private final MemberConfiguration<?, ?, ?> settings;
+    private final DataDirectory directory;
+    private final Clock clock;
+    private final World.Worker worker;
+    private final BooleanSupplier replayed;
+    private final BooleanSupplier alwaysAlone;
+    private final Consumer<StopReason> stop;
+
+    /** One warning for each other cluster that has called, by that cluster's ID. */
+    private final Map<Long, String> warnings = Collections.synchronizedMap(new LinkedHashMap<>());
+
+    /**
+     * Whether a call is being deferred until the log has been replayed. Only one is kept, since one is enough to stop
+     * the member. Accessed only by the worker thread.
+     */
+    private boolean callDeferred;
+
+    /**
+     * Creates the check for one member.
+     *
+     * @param alwaysAlone tells whether the cluster has never had another member; valid only once {@code replayed}
+     *     returns true
+     */
+    public DuplicateClusterDetector(
+            MemberConfiguration<?, ?, ?> settings,
+            DataDirectory directory,
+            Clock clock,
+            World.Worker worker,
+            BooleanSupplier replayed,
+            BooleanSupplier alwaysAlone,
+            Consumer<StopReason> stop) {
+        this.settings = settings;
+        this.directory = directory;
+        this.clock = clock;
+        this.worker = worker;
+        this.replayed = replayed;
+        this.alwaysAlone = alwaysAlone;
+        this.stop = stop;
+    }
+
+    /**
+     * Refuses to start a founder that was stopped by a call from another cluster. If the settings say to ignore that
+     * cluster, the block is removed permanently instead.
+     */
+    public static void requireReleased(MemberConfiguration<?, ?, ?> settings, DataDirectory directory)
+            throws StartException, StorageException {
+        String other = directory.stoppedBy();
+        if (other == null) {
+            return;
+        }
+        if (!other.equals(Long.toHexString(settings.ignoreCluster))) {
+            throw new StartException(
+                    StartException.Kind.IDENTITY,
+                    settings.name("dataDirectory") + ": the founder in " + directory.path()
+                            + " has stopped because another cluster takes it for one of its own. "
+                            + advice(settings, other));
+        }
+        directory.setFounder(false);
+    }
+
+    private static String advice(MemberConfiguration<?, ?, ?> settings, String other) {
+        return "If the data directory was emptied, this is a second cluster, whose writes the first one never"
+                + " sees: set the directory aside, and start with an empty one and " + settings.name("join")
+                + ". If this cluster is the right one, start once with " + settings.name("ignoreCluster") + " set to \""
+                + other + "\"";
+    }
+
+    /** Returns a warning for each other cluster that has mistaken this member for one of its own. */
+    public List<String> warnings() {
+        synchronized (warnings) {
+            return List.copyOf(warnings.values());
+        }
+    }
+
+    /**
+     * Handles a call from another cluster that expects one of its own members at this address. Called on the worker
+     * thread for each connection attempt.
+     */
+    public void calledBy(Handshake caller) {
+        ClusterFile file = directory.member();
+        if (!mayMeanThisMember(caller, file)) {
+            return;
+        }
+        String text = MemberIds.nameOf(caller.node()) + " of another cluster, at " + caller.address()
+                + ", takes this member, " + MemberIds.nameOf(file.id()) + " at " + file.address()
+                + ", for one of its own. ";
+        boolean suspected = isFounderHere(file) && mayBeFirstCluster(caller, file);
+        if (suspected && !replayed.getAsBoolean()) {
+            defer(caller);
+        } else if (suspected && alwaysAlone.getAsBoolean()) {
+            stop(text, Long.toHexString(caller.clusterId()));
+        } else if (!warnings.containsKey(caller.clusterId()) && warnings.size() < MAX_CLUSTERS) {
+            String warning = text
+                    + "If this cluster began with an emptied data directory, it is a second cluster, whose"
+                    + " writes the first one never sees: let its members join the first one with empty directories."
+                    + " If it replaces the other cluster, end " + MemberIds.nameOf(caller.node())
+                    + " there. If only the address"
+                    + " was reused, remove " + MemberIds.nameOf(caller.receiver()) + " there";
+            warnings.put(caller.clusterId(), warning);
+            LOG.error("{}", warning);
+        }
+    }
+
+    /**
+     * Defers handling a call until the replayed log shows whether any member has joined. The call is kept because the
+     * other cluster may not call again.
+     */
+    private void defer(Handshake caller) {
+        if (!callDeferred) {
+            callDeferred = true;
+            worker.schedule(
+                    () -> {
+                        callDeferred = false;
+                        calledBy(caller);
+                    },
+                    POLL_NANOS);
+        }
+    }
+
+    /**
+     * Returns whether the caller may have intended to reach this member. The IDs need not match: a founder had a
+     * different ID if it was restored from a backup, or had rejoined after an earlier data loss.
+     */
+    private boolean mayMeanThisMember(Handshake caller, ClusterFile file) {
+        return caller.receiver() == file.id()
+                || (directory.isFounder()
+                        && (ClusterIds.isRestored(caller.clusterId())
+                                || settings.seedAddresses().contains(caller.address())));
+    }
+
+    /** Returns whether this member founded its cluster at its current address. */
+    private boolean isFounderHere(ClusterFile file) {
+        return directory.isFounder()
+                && file.firstMembers().stream()
+                        .map(Member::address)
+                        .anyMatch(first -> first.equals(settings.raftAddress) || first.equals(file.address()));
+    }
+
+    /**
+     * Returns whether the caller may belong to the cluster that this founder originally bootstrapped. An empty cluster
+     * name counts as a match, because older versions send none.
+     */
+    private boolean mayBeFirstCluster(Handshake caller, ClusterFile file) {
+        return caller.clusterId() != settings.ignoreCluster
+                && (caller.clusterName().isEmpty() || caller.clusterName().equals(file.clusterName()))
+                && ClusterKinds.match(caller.clusterKind(), settings.kind)
+                && !ClusterIds.isFoundedAfter(caller.clusterId(), file.clusterId(), clock.timeMillis());
+    }
+
+    private void stop(String text, String other) {
+        String reason = text + advice(settings, other);
+        try {
+            directory.setStoppedBy(other);
+        } catch (StorageException e) {
+            reason += ". The directory could not record this, so a restart is not refused: " + e.getMessage();
+        }
+        stop.accept(new StopReason(
+                StopReason.Kind.FAILED, reason, new StartException(StartException.Kind.IDENTITY, reason)));
+    }
+}

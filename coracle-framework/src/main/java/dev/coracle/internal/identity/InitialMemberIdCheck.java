@@ -1,0 +1,162 @@
+package dev.coracle.internal.identity;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.StartException;
+import dev.coracle.World;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RemoteMemberIdentity;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.node.Clock;
+import dev.coracle.transport.grpc.CallException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the other initial members to confirm that this node's ID belongs to its data directory. The node participates in
+ * Raft only after a majority of them have confirmed. Any two majorities share a member, which remembers the first
+ * directory and refuses a second one. A node whose directory was emptied therefore cannot vote twice in a term.
+ */
+public final class InitialMemberIdCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+    private final Caller caller;
+    private final World.Worker worker;
+    private final Clock clock;
+    private final ClusterFile file;
+    private final List<Member> others;
+    private final int needed;
+
+    /** The members that have confirmed this node's identity. Modified by the worker thread and read by any thread. */
+    private final Set<Long> agreed = ConcurrentHashMap.newKeySet();
+
+    private final CompletableFuture<VoidResult> confirmed = new CompletableFuture<>();
+    private final CompletableFuture<VoidResult> firstRound = new CompletableFuture<>();
+    private int pendingCalls;
+    private long lastLogNanos;
+
+    private InitialMemberIdCheck(Caller caller, World.Worker worker, Clock clock, ClusterFile file) {
+        this.caller = caller;
+        this.worker = worker;
+        this.clock = clock;
+        this.file = file;
+        others = file.firstMembers().stream()
+                .filter(member -> member.id() != file.id())
+                .toList();
+        needed = others.isEmpty() ? 0 : others.size() / 2 + 1;
+        lastLogNanos = clock.nanoTime();
+    }
+
+    /** Starts the check, which runs on the worker. */
+    public static InitialMemberIdCheck begin(Caller caller, World.Worker worker, Clock clock, ClusterFile file) {
+        InitialMemberIdCheck check = new InitialMemberIdCheck(caller, worker, clock, file);
+        worker.execute(check::round);
+        return check;
+    }
+
+    /**
+     * Returns a future that completes when a majority has confirmed, or fails with a {@link StartException} if a member
+     * refuses.
+     */
+    public CompletableFuture<VoidResult> confirmed() {
+        return confirmed;
+    }
+
+    /**
+     * Returns a future that completes when the first call to each member has ended, or when {@link #confirmed}
+     * completes if that is earlier.
+     */
+    public CompletableFuture<VoidResult> firstRound() {
+        return firstRound;
+    }
+
+    /** Returns a message that lists the members whose confirmation is still missing. May be called from any thread. */
+    public String progress() {
+        if (confirmed.isDone()) {
+            return "the member is still starting";
+        }
+        int all = others.size() + 1;
+        return "a new cluster needs " + (needed == others.size() ? "all " : (needed + 1) + " of its ") + all
+                + " first members to start; waiting for "
+                + remaining().stream()
+                        .map(member -> MemberIds.nameOf(member.id()) + " at " + member.address())
+                        .collect(Collectors.joining(", "));
+    }
+
+    private List<Member> remaining() {
+        return others.stream().filter(member -> !agreed.contains(member.id())).toList();
+    }
+
+    private void round() {
+        if (agreed.size() >= needed) {
+            finish(null);
+            return;
+        }
+        byte[] request = new RemoteMemberIdentity(file.clusterId(), file.id(), file.incarnation()).encode();
+        List<Member> remaining = remaining();
+        pendingCalls = remaining.size();
+        for (Member member : remaining) {
+            var unused = caller.call(member.address(), CallKind.CONFIRM_IDENTITY.number(), request, CALL_TIMEOUT)
+                    .whenComplete((reply, error) -> worker.execute(() -> onReply(member, reply, error)));
+        }
+    }
+
+    private void onReply(Member member, byte[] reply, @Nullable Throwable error) {
+        pendingCalls--;
+        if (error == null) {
+            // Check the responder's ID, because a stale host name may lead to another member, which must not count
+            // twice. Older versions send no ID.
+            if (reply.length < Long.BYTES || ByteBuffer.wrap(reply).getLong() == member.id()) {
+                agreed.add(member.id());
+            }
+        } else if (RpcCalls.is(CallException.Kind.REFUSED, error)) {
+            finish(new StartException(
+                    StartException.Kind.IDENTITY,
+                    String.valueOf(RpcCalls.cause(error).getMessage())));
+        }
+        if (agreed.size() >= needed) {
+            finish(null);
+        }
+        if (pendingCalls == 0) {
+            firstRound.complete(VoidResult.DONE);
+            if (!confirmed.isDone()) {
+                logProgress();
+                worker.schedule(this::round, RETRY_NANOS);
+            }
+        }
+    }
+
+    private void logProgress() {
+        long now = clock.nanoTime();
+        if (now - lastLogNanos >= LOG_INTERVAL_NANOS) {
+            lastLogNanos = now;
+            LOG.info("{}: {}", MemberIds.nameOf(file.id()), progress());
+        }
+    }
+
+    private void finish(@Nullable StartException refusal) {
+        if (refusal == null) {
+            confirmed.complete(VoidResult.DONE);
+        } else {
+            confirmed.completeExceptionally(refusal);
+        }
+        firstRound.complete(VoidResult.DONE);
+    }
+}

@@ -1,0 +1,213 @@
+package dev.coracle.internal.identity;
+
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.MemberAddressTracker;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RemoteMemberIdentity;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.tls.CertificateRoles;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.text.Phrase;
+import dev.coracle.raft.RawNode;
+import dev.coracle.transport.grpc.Admission;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.Connection;
+import dev.coracle.transport.grpc.Handshake;
+import dev.coracle.transport.grpc.RefusalCode;
+import dev.coracle.transport.grpc.Verdict;
+import java.util.function.Function;
+
+/** Decides which nodes and clients may connect to this member and call it. */
+public final class MemberConnectionAdmission implements Admission {
+    private final long id;
+    private final MemberConfiguration<?, ?, ?> settings;
+    private final ReplicatedState<?, ?> replica;
+    private final DataDirectory directory;
+    private final MemberAddressTracker contacts;
+    private final CopiedDirectoryDetector copies;
+    private final MemberLifecycle lifecycle;
+    private final Function<Connection, CertificateRoles> roles;
+
+    public MemberConnectionAdmission(
+            long id,
+            MemberConfiguration<?, ?, ?> settings,
+            ReplicatedState<?, ?> replica,
+            DataDirectory directory,
+            MemberAddressTracker contacts,
+            CopiedDirectoryDetector copies,
+            MemberLifecycle lifecycle) {
+        this.id = id;
+        this.settings = settings;
+        this.replica = replica;
+        this.directory = directory;
+        this.contacts = contacts;
+        this.copies = copies;
+        this.lifecycle = lifecycle;
+        roles = CertificateRoles.reader(settings.serverCredentials);
+    }
+
+    @Override
+    public String clusterName() {
+        return settings.clusterName;
+    }
+
+    @Override
+    public String clusterKind() {
+        return settings.kind;
+    }
+
+    @Override
+    public Verdict admitKind(String clusterKind) {
+        return admitKind(settings.kind, clusterKind);
+    }
+
+    static Verdict admitKind(String ownKind, String clusterKind) {
+        return ClusterKinds.match(ownKind, clusterKind)
+                ? Verdict.ACCEPTED
+                : Verdict.refused(
+                        RefusalCode.CLUSTER,
+                        RefusalPhrase.OTHER_KIND.words(ClusterKinds.describe(ownKind)) + ", but "
+                                + Phrase.CALLER_EXPECTS.words() + ClusterKinds.describe(clusterKind)
+                                + ". Correct the address");
+    }
+
+    @Override
+    public Verdict admit(Handshake handshake, Connection connection) {
+        Verdict verdict = checkCertificate(handshake.node(), handshake.address(), connection);
+        if (verdict.isAccepted()) {
+            verdict = verdict(handshake.node(), handshake.incarnation());
+        }
+        if (verdict.isAccepted()) {
+            verdict = copies.admit(handshake);
+        }
+        if (verdict.isAccepted()) {
+            learnAddress(handshake);
+        }
+        return verdict;
+    }
+
+    /**
+     * Records the address in a caller's handshake. Otherwise a lagging node, which may not know the leader or its new
+     * address yet, could not respond.
+     */
+    private void learnAddress(Handshake handshake) {
+        String address = handshake.address();
+        MemberTable.Details known = replica.membership().table().member(handshake.node());
+        boolean sameDirectory =
+                known == null || known.incarnation() == 0 || known.incarnation() == handshake.incarnation();
+        if (sameDirectory && !address.isEmpty()) {
+            contacts.learnFromMember(handshake.node(), address);
+        }
+    }
+
+    @Override
+    public Verdict admitReceiver(long other, long incarnation) {
+        return verdict(other, incarnation);
+    }
+
+    @Override
+    public Verdict admitCall(long from, int kind, Connection connection) {
+        if (!settings.certificateRoles) {
+            return Verdict.ACCEPTED;
+        }
+        Verdict verdict = roles.apply(connection).mayCall(CallKind.of(kind));
+        return verdict.isAccepted() && from != RawNode.NONE ? checkCertificate(from, "", connection) : verdict;
+    }
+
+    @Override
+    public Verdict admitCall(long from, Connection connection) {
+        if (!settings.certificateRoles) {
+            return Verdict.ACCEPTED;
+        }
+        return from == RawNode.NONE ? roles.apply(connection).mayAdminister() : checkCertificate(from, "", connection);
+    }
+
+    /**
+     * Checks a node's certificate against the node's ID and known address.
+     *
+     * @param address the address that the node claims, used if the membership has none for it
+     */
+    private Verdict checkCertificate(long other, String address, Connection connection) {
+        if (!settings.certificateRoles) {
+            return Verdict.ACCEPTED;
+        }
+        MemberTable.Details known = replica.membership().table().member(other);
+        return roles.apply(connection)
+                .maySpeakAs(other, known == null || known.address().isEmpty() ? address : known.address());
+    }
+
+    private Verdict verdict(long other, long incarnation) {
+        MemberTable table = replica.membership().table();
+        if (table.removed().contains(other)) {
+            return Verdict.refused(RefusalCode.REMOVED, MemberIds.nameOf(other) + " was removed from the cluster");
+        }
+        String refusal = RemoteMemberIdentity.refusal(other, knownIncarnation(table, other), incarnation);
+        return refusal == null ? Verdict.ACCEPTED : Verdict.refused(RefusalCode.INCARNATION, refusal);
+    }
+
+    private long knownIncarnation(MemberTable table, long other) {
+        MemberTable.Details known = table.member(other);
+        if (known != null && known.incarnation() != 0) {
+            return known.incarnation();
+        }
+        return directory.member().confirmed().getOrDefault(other, 0L);
+    }
+
+    /**
+     * Responds to a {@code PRESENCE} call, which tells a process with an empty directory that a cluster already exists.
+     */
+    public void tellPresence(CallHandler.Responder responder) {
+        ClusterFile file = directory.member();
+        if (file.dialect() == Dialect.NATIVE) {
+            responder.answer(BootstrapProbeResult.InCluster.of(
+                            file,
+                            settings.seedAddresses(),
+                            replica.membership().table().removed())
+                    .encode());
+        } else {
+            responder.refuse("the cluster at this address speaks raft-rs's dialect");
+        }
+    }
+
+    /** Confirms a node's identity, after durably recording that the node's ID is valid only with this incarnation. */
+    public void confirm(RemoteMemberIdentity other, CallHandler.Responder responder) {
+        ClusterFile file = directory.member();
+        MemberTable table = replica.membership().table();
+        boolean first = file.firstMembers().stream().anyMatch(known -> known.id() == other.id());
+        String refusal =
+                RemoteMemberIdentity.refusal(other.id(), knownIncarnation(table, other.id()), other.incarnation());
+        if (other.clusterId() != file.clusterId()) {
+            refusal = "it belongs to another cluster, or was started with another list of members";
+        } else if (other.id() == id) {
+            refusal = MemberIds.nameOf(id) + " listens here; two nodes have the same id";
+        } else if (table.removed().contains(other.id())) {
+            refusal = MemberIds.nameOf(other.id())
+                    + " was removed from the cluster; let it join as a new node, with an empty"
+                    + " directory and join instead of members";
+        } else if (!first && table.member(other.id()) == null) {
+            refusal = MemberIds.nameOf(other.id()) + " is not in the list of members";
+        }
+        if (refusal != null) {
+            responder.refuse(refusal);
+            return;
+        }
+        try {
+            directory.change(known -> known.withConfirmed(other.id(), other.incarnation()));
+            responder.answer(new ByteWriter().int64(id).toByteArray());
+        } catch (StorageException e) {
+            responder.unknown(String.valueOf(e.getMessage()));
+            if (!directory.isFull()) {
+                lifecycle.fail(e);
+            }
+        }
+    }
+}

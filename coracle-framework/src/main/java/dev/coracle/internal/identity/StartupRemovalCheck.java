@@ -1,0 +1,42 @@
+package dev.coracle.internal.identity;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcCalls;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Asks the founders at startup whether this member was removed while it was down, so that it can rejoin without another
+ * restart.
+ */
+public final class StartupRemovalCheck {
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    private StartupRemovalCheck() {}
+
+    /**
+     * Asks whether this member was removed. The future completes with the first response from the member's cluster, or
+     * with false if there is none. A reported removal is always committed. A removal that this check misses stops the
+     * member later, and is detected at the next start.
+     */
+    public static CompletableFuture<Boolean> ask(Caller caller, List<String> addresses, ClusterFile member) {
+        CompletableFuture<Boolean> removed = new CompletableFuture<>();
+        byte[] request = new ByteWriter().bool(false).toByteArray();
+        CompletableFuture<?>[] calls = addresses.stream()
+                .map(address -> RpcCalls.send(caller, 0, address, CallKind.PRESENCE, request, TIMEOUT)
+                        .thenApply(RpcCalls.decoding(address, BootstrapProbeResult::decode))
+                        .thenAccept(answer -> {
+                            if (answer instanceof BootstrapProbeResult.InCluster other
+                                    && other.clusterId() == member.clusterId()) {
+                                removed.complete(other.removed().contains(member.id()));
+                            }
+                        }))
+                .toArray(CompletableFuture<?>[]::new);
+        var unused = CompletableFuture.allOf(calls).whenComplete((done, failure) -> removed.complete(false));
+        return removed;
+    }
+}

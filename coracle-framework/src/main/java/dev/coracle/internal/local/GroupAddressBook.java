@@ -1,0 +1,50 @@
+package dev.coracle.internal.local;
+
+import java.time.Duration;
+import java.util.SortedMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Provides the addresses of a group's members, and whether each member is reachable. Implementations are thread-safe.
+ */
+public interface GroupAddressBook {
+    /** The timeout for a small call to another member. */
+    Duration TIMEOUT = Duration.ofSeconds(2);
+
+    /** Returns the address at which the other members reach this member. */
+    String ownAddress();
+
+    /** Returns a member's address, or null if unknown. */
+    @Nullable
+    String addressOf(long id);
+
+    /** Returns the members' addresses that are known without reading the log, by member ID. */
+    SortedMap<Long, String> recorded();
+
+    /** Passes the {@link #recorded} addresses to the transport. */
+    void connectRecorded();
+
+    /**
+     * Returns whether a member, possibly this one, is reachable at an address other than the given one. A member counts
+     * as reachable until a connection to it fails.
+     */
+    boolean isReachableElsewhere(long id, String address);
+
+    /** Returns how long a member has been unreachable, or 0 if it is reachable. */
+    long silentNanos(long id);
+
+    /**
+     * Returns a suffix for a member's name in messages, such as " (silent for 5 s)". The suffix is empty if the member
+     * has been unreachable for less than a second.
+     */
+    default String silence(long id) {
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(silentNanos(id));
+        return seconds == 0 ? "" : " (silent for " + seconds + " s)";
+    }
+
+    /** Removes all suffixes produced by {@link #silence} from a message. */
+    static String withoutSilence(String text) {
+        return text.replaceAll(" \\(silent for \\d+ s\\)", "");
+    }
+}

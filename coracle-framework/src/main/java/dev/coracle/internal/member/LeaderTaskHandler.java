@@ -1,0 +1,297 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.Codec;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.effects.Once;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.command.AwaitLeaderTask;
+import dev.coracle.internal.command.CloseSessionTask;
+import dev.coracle.internal.command.KeyedProposeTask;
+import dev.coracle.internal.command.OpenSessionTask;
+import dev.coracle.internal.command.ProposeTask;
+import dev.coracle.internal.command.ProposeWithIndexTask;
+import dev.coracle.internal.command.QueryRunner;
+import dev.coracle.internal.command.QueryTask;
+import dev.coracle.internal.command.SessionProposeTask;
+import dev.coracle.internal.command.StateMachineCallTask;
+import dev.coracle.internal.effects.leader.DecisionLoop;
+import dev.coracle.internal.effects.leader.DeliverMessagesTask;
+import dev.coracle.internal.effects.leader.EffectAdmin;
+import dev.coracle.internal.effects.leader.EffectAdminTask;
+import dev.coracle.internal.effects.leader.EffectQueryTask;
+import dev.coracle.internal.effects.leader.IncomingMessageHandler;
+import dev.coracle.internal.effects.leader.MessageBatch;
+import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.membership.AnnounceAddressTask;
+import dev.coracle.internal.membership.ChangeMembersTask;
+import dev.coracle.internal.membership.JoinTask;
+import dev.coracle.internal.membership.LeaveJointTask;
+import dev.coracle.internal.membership.RemoveLostHostTask;
+import dev.coracle.internal.membership.RemoveMemberTask;
+import dev.coracle.internal.membership.ReserveIdTask;
+import dev.coracle.internal.membership.RoleChangeTask;
+import dev.coracle.internal.membership.TransferLeadershipTask;
+import dev.coracle.internal.records.NullableCodec;
+import dev.coracle.internal.request.FetchResultSchemaTask;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.request.LongPollReply;
+import dev.coracle.internal.request.MemberRoute;
+import dev.coracle.internal.request.RequestDeadlineWatchdog;
+import dev.coracle.internal.request.SessionReply;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.EntryEnvelope;
+import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.version.VersionGate;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles the tasks that other members and clients send. It performs them if this member is the leader, and otherwise
+ * relays or refuses them.
+ */
+final class LeaderTaskHandler<C, R extends @Nullable Object> {
+    /** The upper limit for a timeout that a caller requests. */
+    static final long MAX_TIMEOUT_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    /**
+     * The time limit for decoding and checking a command that its client retries automatically. These steps block the
+     * sender's connection. After two seconds without a response, the client would retry the command through other
+     * members, and block those too.
+     */
+    private static final long MAX_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1400);
+
+    private record SlowCheck(long deadlineNanos, Responder responder) implements RequestDeadlineWatchdog.Request {
+        @Override
+        public void overran() {
+            responder.answer(TaskCodec.failure(ReplyCallbacks.failure(
+                    Failure.Kind.OVERLOADED,
+                    "the codec or the command check did not return in time; they must not block")));
+        }
+    }
+
+    private final MemberConfiguration<C, R, ?> settings;
+    private final LogFormat format;
+    private final Codec<C> commands;
+    private final RaftNodeHolder node;
+    private final Supplier<@Nullable LeaderTaskContext> context;
+    private final MemberRoute route;
+    private final VersionGate gate;
+    private final QueryRunner<C, R> queries;
+    private final @Nullable DecisionLoop<C, R> decisions;
+    private final IncomingMessageHandler<?> messages;
+    private final EffectAdmin effects;
+
+    LeaderTaskHandler(
+            MemberConfiguration<C, R, ?> settings,
+            LogFormat format,
+            RaftNodeHolder node,
+            Supplier<@Nullable LeaderTaskContext> context,
+            MemberRoute route,
+            VersionGate gate,
+            QueryRunner<C, R> queries,
+            @Nullable DecisionLoop<C, R> decisions,
+            IncomingMessageHandler<?> messages,
+            EffectAdmin effects) {
+        this.settings = settings;
+        this.format = format;
+        this.commands = format.commandCodec(settings.commands);
+        this.node = node;
+        this.context = context;
+        this.route = route;
+        this.gate = gate;
+        this.queries = queries;
+        this.decisions = decisions;
+        this.messages = messages;
+        this.effects = effects;
+    }
+
+    /** Returns whether the results in responses are wrapped by {@code Codec.nullable}. */
+    boolean wrapsResults() {
+        return settings.results instanceof NullableCodec;
+    }
+
+    /** Returns the fingerprint of a slow call or query, or 0 if there is none. See {@link QueryRunner#slowQuery}. */
+    long slowQuery() {
+        long call = decisions == null ? 0 : decisions.slowCall();
+        return call != 0 ? call : queries.slowQuery();
+    }
+
+    void handle(long from, int kind, ByteReader in, Responder responder) throws MalformedException {
+        TaskCodec.Head head = TaskCodec.Head.read(in);
+        switch (CallKind.of(kind)) {
+            case PROPOSE -> {
+                byte[] data = in.rest();
+                CommandRequirements needed = check(data);
+                perform(head, new ProposeTask<>(data, needed, settings.results), needed, responder);
+            }
+            case PROPOSE_WITH_INDEX -> {
+                byte[] data = in.rest();
+                CommandRequirements needed = check(data);
+                perform(head, new ProposeWithIndexTask<>(data, needed, settings.results), needed, responder);
+            }
+            case PROPOSE_IN_SESSION -> {
+                byte[] data = in.rest();
+                CommandRequirements needed = checkInTime(commandInSession(data), responder);
+                if (needed != null) {
+                    perform(head, new SessionProposeTask<>(data, needed, settings.results), needed, responder);
+                }
+            }
+            case PROPOSE_WITH_KEY -> {
+                byte[] data = in.rest();
+                CommandRequirements ofCommand = checkInTime(commandWithKey(data), responder);
+                if (ofCommand != null) {
+                    CommandRequirements needed = ofCommand.withKey();
+                    perform(head, new KeyedProposeTask<>(data, needed, settings.results), needed, responder);
+                }
+            }
+            default -> perform(head, task(from, kind, in), CommandRequirements.USUAL, responder);
+        }
+    }
+
+    /** Checks that entry data from the network is a valid command, and returns the command's requirements. */
+    private CommandRequirements check(byte[] data) throws MalformedException {
+        if (!(format.decode(data) instanceof EntryEnvelope.Command command)) {
+            throw new MalformedException("command", "must be an application command");
+        }
+        return ApplicationCodeGuard.check(command.payload(), commands, settings::checkCommand);
+    }
+
+    /**
+     * Checks a command that its sender retries automatically. Returns null if the check took so long that the command
+     * has already been refused.
+     */
+    private @Nullable CommandRequirements checkInTime(byte[] command, Responder responder) {
+        SlowCheck check = new SlowCheck(route.nanoTime() + MAX_CHECK_NANOS, responder);
+        route.overruns().enter(check);
+        CommandRequirements needed;
+        boolean inTime;
+        try {
+            needed = ApplicationCodeGuard.check(command, commands, settings::checkCommand);
+        } finally {
+            inTime = route.overruns().exit(check);
+        }
+        return inTime ? needed : null;
+    }
+
+    private static byte[] commandInSession(byte[] data) throws MalformedException {
+        if (!(EntryEnvelope.decode(data) instanceof EntryEnvelope.InSession command)) {
+            throw new MalformedException("command", "must be a session command");
+        }
+        return command.payload();
+    }
+
+    private static byte[] commandWithKey(byte[] data) throws MalformedException {
+        if (!(EffectEntry.decode(data) instanceof EffectEntry.Keyed keyed)
+                || keyed.key().length == 0
+                || keyed.key().length > Once.MAX_BYTES) {
+            throw new MalformedException("command", "must have a key of 1 to " + Once.MAX_BYTES + " bytes");
+        }
+        return keyed.command();
+    }
+
+    private LeaderTask<?> task(long from, int kind, ByteReader in) throws MalformedException {
+        return switch (CallKind.of(kind)) {
+            case JOIN_TICKET -> ReserveIdTask.read(in);
+            case JOIN -> JoinTask.read(in);
+            case QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false);
+            case CALL_MACHINE ->
+                new StateMachineCallTask<>(in.rest(), DecidingStateMachine.Mode.SINGLE, settings.results, decisions);
+            case ADMINISTER_MACHINE ->
+                new StateMachineCallTask<>(
+                        in.rest(), DecidingStateMachine.Mode.ADMINISTRATION, settings.results, decisions);
+            case RESULT_SHAPE -> new FetchResultSchemaTask(settings.results);
+            case ANNOUNCE -> AnnounceAddressTask.read(in);
+            case REMOVE -> RemoveMemberTask.read(in);
+            case REMOVE_LOST -> RemoveLostHostTask.read(in);
+            case LEAVE_JOINT -> new LeaveJointTask();
+            case AWAIT_LEADER -> new AwaitLeaderTask();
+            case TRANSFER -> TransferLeadershipTask.read(in);
+            case CHANGE_MEMBERS -> ChangeMembersTask.read(in, from);
+            case CHANGE_ROLES -> RoleChangeTask.read(in);
+            case OPEN_SESSION -> OpenSessionTask.read(in);
+            case REQUIRE_VERSION -> gate.readTask(in);
+            case CLOSE_SESSION -> CloseSessionTask.read(in);
+            case DELIVER -> new DeliverMessagesTask(MessageBatch.read(in), messages);
+            case EFFECTS -> EffectAdminTask.read(in, effects);
+            case INQUIRE_EFFECTS -> EffectQueryTask.read(in, effects.state());
+            default -> throw new MalformedException("kind", kind + " is not known here");
+        };
+    }
+
+    private <T extends @Nullable Object> void perform(
+            TaskCodec.Head head, LeaderTask<T> task, CommandRequirements needed, Responder responder) {
+        long deadlineNanos = route.nanoTime() + Math.min(head.leftNanos(), MAX_TIMEOUT_NANOS);
+        Reply<T> reply = new EncodingReply<>(task, deadlineNanos, responder);
+        LeaderTaskContext local = context.get();
+        if (local == null) {
+            reply.failed(node.notRunning());
+        } else if (head.relayed() && local.node().view().leader() != node.id()) {
+            if (task.isReadOnly()) {
+                // Treat a relayed query as potentially slow, because only the leader knows whether it is a long poll.
+                responder.waits();
+            }
+            gate.pass(needed.version(), deadlineNanos, reply, () -> {
+                long leader = node.leader();
+                var unused = route.relay(task, local, Math.max(1, deadlineNanos - route.nanoTime()))
+                        .thenAccept(answer -> responder.answer(
+                                head.namesLeader() ? new TaskCodec.Relayed(leader, answer).encode() : answer));
+            });
+        } else if (local.node().view().leader() != node.id()) {
+            // The caller mistook this node for the leader, and retries once it knows the right one.
+            reply.failed(local.notLeader(node.leader()));
+        } else {
+            gate.pass(needed.version(), deadlineNanos, reply, () -> task.perform(local, deadlineNanos, reply));
+        }
+    }
+
+    /** Sends a task's outcome to its remote caller. */
+    private final class EncodingReply<T extends @Nullable Object> implements SessionReply<T>, LongPollReply {
+        private final LeaderTask<T> task;
+        private final long deadlineNanos;
+        private final Responder responder;
+
+        EncodingReply(LeaderTask<T> task, long deadlineNanos, Responder responder) {
+            this.task = task;
+            this.deadlineNanos = deadlineNanos;
+            this.responder = responder;
+        }
+
+        @Override
+        public void done(T result) {
+            byte[] answer = TaskCodec.result(task, result, settings.group);
+            if (task.kind() == CallKind.QUERY) {
+                responder.answerOrRepeat(answer, Duration.ofNanos(deadlineNanos - route.nanoTime()));
+            } else {
+                responder.answer(answer);
+            }
+        }
+
+        @Override
+        public void refusedByLog(Failure refusal) {
+            responder.answer(TaskCodec.refusalByLog(refusal));
+        }
+
+        @Override
+        public void failed(Failure failure) {
+            responder.answer(TaskCodec.failure(failure));
+        }
+
+        @Override
+        public void waits() {
+            responder.waits();
+        }
+    }
+}

@@ -1,0 +1,105 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.Caller;
+import dev.coracle.World;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.MembershipView;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.RelayedRequest;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.node.Reply;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Asks the leader to record this member's address and incarnation if they differ from the log. */
+public final class AddressAnnouncer {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private final RaftNodeHolder node;
+    private final ReplicatedState<?, ?> replica;
+    private final DataDirectory directory;
+    private final MembershipView view;
+    private final LeaderRoute route;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final MemberTiming timing;
+
+    private final AtomicBoolean announcing = new AtomicBoolean();
+
+    public AddressAnnouncer(
+            RaftNodeHolder node,
+            ReplicatedState<?, ?> replica,
+            DataDirectory directory,
+            MembershipView view,
+            LeaderRoute route,
+            Caller caller,
+            World.Worker worker,
+            MemberTiming timing) {
+        this.node = node;
+        this.replica = replica;
+        this.directory = directory;
+        this.view = view;
+        this.route = route;
+        this.caller = caller;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    void announce() {
+        ClusterFile file = directory.member();
+        MemberTable.Details known = replica.membership().table().member(node.id());
+        if (known == null || node.get() == null || node.hasStopped()) {
+            return;
+        }
+        MemberTable.Details own = new MemberTable.Details(file.address(), file.incarnation());
+        if (own.equals(known) || !announcing.compareAndSet(false, true)) {
+            return;
+        }
+        long deadlineNanos = timing.requestDeadlineNanos();
+        LeaderTask<VoidResult> task = new AnnounceAddressTask(node.id(), own.address(), own.incarnation());
+        List<String> others = view.otherAddresses();
+        if (node.leader() == node.id() || others.isEmpty()) {
+            Reply<VoidResult> reply =
+                    ReplyCallbacks.of(done -> onCompleted(own, null), failure -> onCompleted(own, failure.text()));
+            new RetryingRequest<>(route, task, deadlineNanos, reply).begin();
+        } else {
+            // Relay through other members: a member that the leader cannot reach does not know the leader.
+            var unused = relay(task, others, deadlineNanos)
+                    .whenComplete(
+                            (nothing, failure) -> onCompleted(own, failure == null ? null : failure.getMessage()));
+        }
+    }
+
+    private void onCompleted(MemberTable.Details own, @Nullable String failure) {
+        announcing.set(false);
+        if (failure != null && !node.hasStopped()) {
+            LOG.info(
+                    "{} could not tell the leader that it listens at {}: {}",
+                    MemberIds.nameOf(node.id()),
+                    own.address(),
+                    failure);
+            // Retry after a second: the log may have changed, or another leader may accept the request.
+            worker.schedule(this::announce, TimeUnit.SECONDS.toNanos(1));
+        }
+    }
+
+    /** Sends a task to the leader through other members. */
+    CompletableFuture<VoidResult> relay(LeaderTask<VoidResult> task, List<String> addresses, long deadlineNanos) {
+        return new RelayedRequest<>(caller, worker, timing.clock(), addresses, task, deadlineNanos).begin();
+    }
+}

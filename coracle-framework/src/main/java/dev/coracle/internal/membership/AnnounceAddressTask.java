@@ -1,0 +1,77 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.internal.base.AddressValidator;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.request.VoidTask;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RemoteMemberIdentity;
+import dev.coracle.internal.state.EntryEnvelope;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.node.Reply;
+
+/** Records a member's address in the log, and its incarnation if that is not known yet. */
+public record AnnounceAddressTask(long id, String address, long incarnation) implements VoidTask {
+    public AnnounceAddressTask {
+        AddressValidator.require("address", address, 1);
+    }
+
+    @Override
+    public CallKind kind() {
+        return CallKind.ANNOUNCE;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.int64(id).text(address).int64(incarnation);
+    }
+
+    public static AnnounceAddressTask read(ByteReader in) throws MalformedException {
+        AnnounceAddressTask read = new AnnounceAddressTask(in.int64("id"), in.text("address"), in.int64("incarnation"));
+        in.end("announcement");
+        return read;
+    }
+
+    @Override
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
+        if (local.refusesIncarnations(reply)) {
+            return;
+        }
+        local.withMembership(deadlineNanos, reply, members -> {
+            MemberTable.Details known = members.table().member(id);
+            if (known == null) {
+                reply.failed(ReplyCallbacks.refused(RefusalPhrase.NO_MEMBER.words(MemberIds.nameOf(id))));
+            } else if (local.contacts().isReachableElsewhere(id, address)) {
+                // Refuse: either a copy of the member's directory is running, or the member's old connection is still
+                // open, in which case it will retry.
+                reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(id) + " still answers at "
+                        + local.contacts().addressOf(id)));
+            } else {
+                updateMember(known, local, deadlineNanos, reply);
+            }
+        });
+    }
+
+    void updateMember(MemberTable.Details known, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
+        String refusal = RemoteMemberIdentity.refusal(id, known.incarnation(), incarnation);
+        if (refusal != null) {
+            reply.failed(ReplyCallbacks.refused(refusal));
+        } else if (known.equals(new MemberTable.Details(address, incarnation))) {
+            reply.done(VoidResult.DONE);
+        } else {
+            byte[] command = new EntryEnvelope.RecordMember(id, address, incarnation).encode();
+            local.node().propose(command, deadlineNanos, ReplyCallbacks.withoutResult(reply));
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.ConfState;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Gives up this member's leadership: on request, or before the member closes. */
+public final class LeadershipHandover {
+    private final RaftNodeHolder node;
+    private final ReplicatedState<?, ?> replica;
+    private final Supplier<@Nullable LeaderTaskContext> context;
+    private final MemberLogger log;
+    private final MemberTiming timing;
+
+    public LeadershipHandover(
+            RaftNodeHolder node,
+            ReplicatedState<?, ?> replica,
+            Supplier<@Nullable LeaderTaskContext> context,
+            MemberLogger log,
+            MemberTiming timing) {
+        this.node = node;
+        this.replica = replica;
+        this.context = context;
+        this.log = log;
+        this.timing = timing;
+    }
+
+    /** Steps down if this node leads in the given term. */
+    public void stepDown(long term, long deadlineNanos, Reply<VoidResult> reply) {
+        RaftNode running = node.get();
+        if (running == null) {
+            reply.failed(node.notRunning());
+            return;
+        }
+        running.stepDown(term, deadlineNanos, new Reply<>() {
+            @Override
+            public void done(Long next) {
+                reply.done(VoidResult.DONE);
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                reply.failed(
+                        failure.kind() == Failure.Kind.NOT_LEADER
+                                ? ReplyCallbacks.refused("term: " + MemberIds.nameOf(node.id())
+                                        + " does not lead in term " + Long.toUnsignedString(term))
+                                : failure);
+            }
+        });
+    }
+
+    /**
+     * Transfers leadership to another voter if this node leads, so that stopping it does not leave the cluster
+     * leaderless. The future completes with the transfer, after at most an election timeout.
+     */
+    public CompletableFuture<?> handOver() {
+        LeaderTaskContext local = context.get();
+        ConfState configuration = replica.membership().configuration();
+        boolean alone = configuration.voters().size() <= 1 && !configuration.isJoint();
+        if (local == null || node.hasStopped() || alone || local.node().view().leader() != node.id()) {
+            return CompletableFuture.completedFuture(VoidResult.DONE);
+        }
+        CompletableFuture<Failure> finished = new CompletableFuture<>();
+        long timeoutNanos = Math.min(timing.electionNanos(), timing.requestNanos());
+        local.handOver(configuration.voters(), timing.nanoTime() + timeoutNanos, new Reply<VoidResult>() {
+            @Override
+            public void done(VoidResult nothing) {
+                throw Check.unreachable("a handover always reports its outcome as a failure");
+            }
+
+            @Override
+            public void failed(Failure outcome) {
+                finished.complete(outcome);
+            }
+        });
+        return finished.thenAccept(this::logHandOver);
+    }
+
+    private void logHandOver(Failure outcome) {
+        if (outcome.kind() == Failure.Kind.NOT_LEADER) {
+            log.event("{} has handed over to {}", MemberIds.nameOf(node.id()), MemberIds.nameOf(outcome.leader()));
+        } else {
+            log.event("{} has not handed over: {}", MemberIds.nameOf(node.id()), outcome.text());
+        }
+    }
+}

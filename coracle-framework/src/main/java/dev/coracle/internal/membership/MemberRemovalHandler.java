@@ -1,0 +1,124 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.local.GroupStorage;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.node.StorageException;
+import java.util.concurrent.CompletableFuture;
+
+/** Stops a member that leaves its cluster, or learns that it was removed. */
+public final class MemberRemovalHandler {
+    private final long id;
+    private final GroupStorage storage;
+    private final MemberLifecycle lifecycle;
+    private final LeaderRoute route;
+    private final World.Worker worker;
+    private final RequestTimer timer;
+    private final MemberTiming timing;
+
+    /** Whether the application has asked this member to leave. */
+    private volatile boolean leaving;
+
+    public MemberRemovalHandler(
+            long id,
+            GroupStorage storage,
+            MemberLifecycle lifecycle,
+            LeaderRoute route,
+            World.Worker worker,
+            RequestTimer timer,
+            MemberTiming timing) {
+        this.id = id;
+        this.storage = storage;
+        this.lifecycle = lifecycle;
+        this.route = route;
+        this.worker = worker;
+        this.timer = timer;
+        this.timing = timing;
+    }
+
+    /** Removes this member from the cluster and stops it. */
+    public void leave(long deadlineNanos, Reply<VoidResult> reply) {
+        leaving = true;
+        new RetryingRequest<>(route, new RemoveMemberTask(id), deadlineNanos, new Reply<VoidResult>() {
+                    @Override
+                    public void done(VoidResult done) {
+                        worker.execute(() -> stopAsRemoved("its removal was acknowledged"));
+                        replyWhenStopped(deadlineNanos, reply);
+                    }
+
+                    @Override
+                    public void failed(Failure failure) {
+                        StopReason reason = lifecycle.stopReason();
+                        if (reason != null && reason.kind() == StopReason.Kind.LEFT) {
+                            // The removal was applied locally before the leader's response arrived.
+                            replyWhenStopped(deadlineNanos, reply);
+                        } else {
+                            leaving = false;
+                            reply.failed(failure);
+                        }
+                    }
+                })
+                .begin();
+    }
+
+    /**
+     * Completes {@code reply} once this member has stopped. Times out if the disk or the state machine delays the
+     * shutdown.
+     */
+    private void replyWhenStopped(long deadlineNanos, Reply<VoidResult> reply) {
+        CompletableFuture<Boolean> stopped = lifecycle.stopped().thenApply(reason -> true);
+        timer.schedule(
+                () -> {
+                    // Closing the timer runs this task early, just before the member stops. That is not a timeout.
+                    if (!timer.isClosed()) {
+                        stopped.complete(false);
+                    }
+                },
+                Math.max(0, deadlineNanos - timing.nanoTime()));
+        var unused = stopped.thenAccept(inTime -> {
+            if (inTime) {
+                reply.done(VoidResult.DONE);
+            } else {
+                reply.failed(ReplyCallbacks.failure(
+                        Failure.Kind.TIMED_OUT, MemberIds.nameOf(id) + " was removed, but has not stopped yet"));
+            }
+        });
+    }
+
+    /** Records the removal on disk and stops the member. Called on the worker thread. */
+    public void stopAsRemoved(String text) {
+        if (lifecycle.hasStopped()) {
+            return;
+        }
+        try {
+            storage.markLeft();
+        } catch (StorageException e) {
+            lifecycle.fail(new StorageException(
+                    MemberIds.nameOf(id) + " was removed from the cluster, but " + e.getMessage(), e));
+            return;
+        }
+        // A requested departure is reported as LEFT, whether the log or the leader confirms it first.
+        StopReason.Kind kind = leaving ? StopReason.Kind.LEFT : StopReason.Kind.REMOVED;
+        String reason = leaving ? "it left the cluster" : text;
+        lifecycle.stop(new StopReason(kind, MemberIds.nameOf(id) + " is no member any more: " + reason, null));
+    }
+
+    /**
+     * Stops the member because the other members no longer know it. The removal is not recorded on disk, because the
+     * local log does not confirm it. The member can therefore be restarted if the others are wrong.
+     */
+    public void stopAsUnknown(String text) {
+        StopReason.Kind kind = leaving ? StopReason.Kind.LEFT : StopReason.Kind.REMOVED;
+        lifecycle.stop(new StopReason(kind, MemberIds.nameOf(id) + " is no member any more: " + text, null));
+    }
+}

@@ -1,0 +1,371 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeTransition;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.ConfChangeV2;
+import dev.coracle.raft.ConfState;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one membership change on the leader. The voters change in a single step, after a {@link MajorityCheck}. Up to
+ * two preparatory steps protect the quorum:
+ *
+ * <ul>
+ *   <li>A new voter that the majority will depend on is first added as a learner, so that it can receive the log.
+ *   <li>A voter that is to be removed may first be demoted. A removed voter stops as soon as it learns of its removal.
+ *       If the leader then fails, members that have not learned of the removal still count votes by the old
+ *       configuration, and may need that voter. A demoted voter, as a learner, still grants votes and shares its commit
+ *       index. Its removal commits only when a majority of the new voters knows that the demotion is committed.
+ * </ul>
+ *
+ * <p>The voters of a host's root group also run replicas of other groups, and lose those replicas together with their
+ * vote. They are therefore always demoted first. Their demotion completes, and their removal starts, only when the
+ * leader's membership policy has released them.
+ *
+ * <p>The steps run sequentially, on several threads.
+ */
+public final class MembershipChangeRunner {
+    private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /**
+     * The timeout for checking whether the existing members alone form a majority of the new voters. It is short
+     * because raftify allows only two seconds for a whole change.
+     */
+    private static final long QUICK_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /**
+     * The requested membership change.
+     *
+     * @param updates the addresses and incarnations that the change records, by member ID
+     * @param unawaited the members that are removed without waiting for other groups to release them, because their
+     *     data is known to be lost or because their replacement must be added first
+     */
+    record Goal(
+            List<ConfChangeSingle> changes,
+            Map<Long, MemberTable.Details> updates,
+            ConfChangeTransition transition,
+            MajorityCheck.Need need,
+            List<Long> unawaited) {
+        /** Returns the goal for an operator's change that records no new addresses. */
+        static Goal of(List<ConfChangeSingle> changes) {
+            return new Goal(changes, Map.of(), ConfChangeTransition.AUTO, MajorityCheck.Need.MAJORITY, List.of());
+        }
+    }
+
+    private final LeaderTaskContext local;
+    private final Goal goal;
+    private final long deadlineNanos;
+    private final Reply<VoidResult> reply;
+
+    /**
+     * The configuration after the last completed step, or null before the first. Once it is set, the change is partly
+     * applied, and failures are reported with an unknown outcome.
+     */
+    private @Nullable ConfState reached;
+
+    /** The new voters that an earlier step has added as learners. */
+    private List<Long> joiners = List.of();
+
+    MembershipChangeRunner(LeaderTaskContext local, Goal goal, long deadlineNanos, Reply<VoidResult> reply) {
+        this.local = local;
+        this.goal = goal;
+        this.deadlineNanos = deadlineNanos;
+        this.reply = reply;
+    }
+
+    /**
+     * Adds a new node as a learner without recording an address, provided that the configuration is still
+     * {@code current}.
+     */
+    public static void addLearner(
+            LeaderTaskContext local, long id, ConfState current, long deadlineNanos, Reply<VoidResult> reply) {
+        Goal goal = Goal.of(List.of(new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, id)));
+        new MembershipChangeRunner(local, goal, deadlineNanos, reply).advance(current);
+    }
+
+    /**
+     * Promotes a learner and demotes a voter in one joint change. If that voter is the leader, it transfers leadership,
+     * and the request is retried on the new leader. If no voter takes over, for example because their disks are full,
+     * the leader makes the change itself and the new voters hold an election.
+     */
+    static void swap(
+            LeaderTaskContext local,
+            long learner,
+            long voter,
+            ConfState current,
+            long deadlineNanos,
+            Reply<VoidResult> reply) {
+        Goal goal = Goal.of(List.of(
+                new ConfChangeSingle(ConfChangeType.ADD_NODE, learner),
+                new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, voter)));
+        if (voter != local.node().id()) {
+            new MembershipChangeRunner(local, goal, deadlineNanos, reply).advance(current);
+            return;
+        }
+        // Give the fallback a fresh timeout. Declined transfers could otherwise use up the request's time on every
+        // retry.
+        long timeoutNanos = deadlineNanos - local.clock().nanoTime();
+        Reply<VoidResult> handedOver = ReplyCallbacks.of(reply::done, failure -> {
+            if (failure.kind() == Failure.Kind.TRANSFERRING) {
+                new MembershipChangeRunner(local, goal, local.clock().nanoTime() + timeoutNanos, reply)
+                        .advance(current);
+            } else {
+                reply.failed(failure);
+            }
+        });
+        new MembershipChangeRunner(local, goal, deadlineNanos, handedOver).leaveToSuccessor(current);
+    }
+
+    /** Proposes the next step of the change, provided that the configuration is still {@code current}. */
+    void advance(ConfState current) {
+        VoterChange change = VoterChange.of(current, goal.changes());
+        Failure refusal = refusal(change);
+        if (refusal != null) {
+            fail(refusal);
+        } else if (change.gaining().isEmpty() && change.losing().isEmpty()) {
+            finish(current);
+        } else if (change.newcomers().isEmpty() || goal.need() == MajorityCheck.Need.ALL) {
+            check(change, deadlineNanos, ReplyCallbacks.of(proven -> changeVoters(change), this::fail));
+        } else if (change.hasMajority(VoterChange.without(change.voters(), change.newcomers()))) {
+            long nowNanos = local.clock().nanoTime();
+            check(
+                    change,
+                    nowNanos + Math.min(QUICK_CHECK_NANOS, (deadlineNanos - nowNanos) / 2),
+                    ReplyCallbacks.of(proven -> changeVoters(change), failure -> addAsLearners(change)));
+        } else {
+            addAsLearners(change);
+        }
+    }
+
+    /**
+     * Handles a change that demotes or removes the leader itself: checks that the change is safe, and transfers
+     * leadership to a remaining voter that keeps up.
+     */
+    void leaveToSuccessor(ConfState current) {
+        VoterChange change = VoterChange.of(current, goal.changes());
+        Failure refusal = refusal(change);
+        if (refusal != null) {
+            fail(refusal);
+            return;
+        }
+        check(
+                change,
+                deadlineNanos,
+                ReplyCallbacks.onDone(
+                        reply,
+                        proven -> local.handOver(VoterChange.without(proven, change.gaining()), deadlineNanos, reply)));
+    }
+
+    private @Nullable Failure refusal(VoterChange change) {
+        if (change.before().isJoint()) {
+            return MajorityCheck.retryable("the configuration is joint and must be left first");
+        }
+        if (change.voters().isEmpty()) {
+            return ReplyCallbacks.refused("no voter would be left, and without one there is no cluster");
+        }
+        long removed = removedVoters(change);
+        int voters = change.before().voters().size();
+        if (removed > 1 && 2 * removed >= voters && local.rules().waitsForSilentVoters()) {
+            return ReplyCallbacks.refused("changes: " + removed + " of " + voters
+                    + " voters would be removed at once, which is half of them or more;"
+                    + " remove them one after the other");
+        }
+        String refusal =
+                local.rules().releaseRefusal(VoterChange.without(change.losing(), goal.unawaited()), change.voters());
+        return refusal == null ? null : ReplyCallbacks.refused(refusal);
+    }
+
+    private long removedVoters(VoterChange change) {
+        return changesOf(ConfChangeType.REMOVE_NODE, change.losing())
+                .filter(goal.changes()::contains)
+                .count();
+    }
+
+    private void check(VoterChange change, long checkDeadlineNanos, Reply<List<Long>> proven) {
+        Reply<VoidResult> next = ReplyCallbacks.onDone(
+                proven,
+                possible -> new MajorityCheck(local, change, goal.need(), joiners, checkDeadlineNanos, proven).begin());
+        local.rules()
+                .checkRelease(
+                        VoterChange.without(change.losing(), goal.unawaited()), change.voters(), deadlineNanos, next);
+    }
+
+    private void addAsLearners(VoterChange change) {
+        joiners = change.newcomers();
+        prepare(changesOf(ConfChangeType.ADD_LEARNER_NODE, joiners), change.before());
+    }
+
+    private void changeVoters(VoterChange change) {
+        if (removedVoters(change) == 0
+                || (change.keepsOldMajority() && !local.rules().releasesVoters())) {
+            finish(change.before());
+        } else {
+            prepare(
+                    Stream.concat(
+                            changesOf(ConfChangeType.ADD_NODE, change.gaining()),
+                            changesOf(ConfChangeType.ADD_LEARNER_NODE, change.losing())),
+                    change.before());
+        }
+    }
+
+    private static Stream<ConfChangeSingle> changesOf(ConfChangeType type, List<Long> ids) {
+        return ids.stream().map(id -> new ConfChangeSingle(type, id));
+    }
+
+    private void prepare(Stream<ConfChangeSingle> changes, ConfState current) {
+        submit(
+                changes.toList(),
+                ConfChangeTransition.AUTO,
+                current,
+                ReplyCallbacks.of(
+                        next -> {
+                            reached = next;
+                            resume(next);
+                        },
+                        this::fail));
+    }
+
+    /** Continues after a step, unless another request has changed one of the same members since. */
+    private void resume(ConfState last) {
+        local.withMembership(deadlineNanos, ReplyCallbacks.<VoidResult>of(reply::done, this::fail), members -> {
+            for (ConfChangeSingle change : goal.changes()) {
+                long id = change.nodeId();
+                MemberTable.Details added = goal.updates().get(id);
+                if (role(last, id) != role(members.configuration(), id)
+                        || (added != null && local.rules().additionRefusal(id, added.address(), members) != null)) {
+                    fail(ReplyCallbacks.refused("another request has changed " + MemberIds.nameOf(id) + " meanwhile"));
+                    return;
+                }
+            }
+            advance(members.configuration());
+        });
+    }
+
+    /**
+     * Returns a node's role, expressed as the change type that leads to it. In a joint configuration, returns the role
+     * that the node will have after that configuration is left.
+     */
+    private static ConfChangeType role(ConfState configuration, long id) {
+        if (configuration.voters().contains(id)) {
+            return ConfChangeType.ADD_NODE;
+        }
+        return configuration.learners().contains(id)
+                        || configuration.learnersNext().contains(id)
+                ? ConfChangeType.ADD_LEARNER_NODE
+                : ConfChangeType.REMOVE_NODE;
+    }
+
+    static List<Long> idsOf(ConfChangeType type, List<ConfChangeSingle> changes) {
+        return changes.stream()
+                .filter(change -> change.type() == type)
+                .map(ConfChangeSingle::nodeId)
+                .toList();
+    }
+
+    private void finish(ConfState current) {
+        List<Long> removed = VoterChange.without(idsOf(ConfChangeType.REMOVE_NODE, goal.changes()), goal.unawaited());
+        afterRelease(removed, () -> submitLast(current));
+    }
+
+    private void afterRelease(List<Long> ids, Runnable next) {
+        local.rules().awaitRelease(local, ids, deadlineNanos, ReplyCallbacks.of(released -> next.run(), failure -> {
+            if (failure.kind() == Failure.Kind.REFUSED_CONFIG && goal.changes().size() == 1) {
+                // A concurrent promotion has undone the change. Report a definite failure: after an unknown outcome the
+                // sender would retry, and override the promotion.
+                reply.failed(failure);
+            } else {
+                fail(failure);
+            }
+        }));
+    }
+
+    private void submitLast(ConfState current) {
+        // Skip the members that earlier steps have already changed.
+        List<Long> remaining = goal.changes().stream()
+                .filter(change -> reached == null || change.type() != role(current, change.nodeId()))
+                .map(ConfChangeSingle::nodeId)
+                .toList();
+        submit(
+                goal.changes().stream()
+                        .filter(change -> remaining.contains(change.nodeId()))
+                        .toList(),
+                goal.transition(),
+                current,
+                ReplyCallbacks.of(
+                        next -> {
+                            reached = next;
+                            List<Long> learners = idsOf(ConfChangeType.ADD_LEARNER_NODE, goal.changes());
+                            afterRelease(
+                                    VoterChange.without(learners, goal.unawaited()), () -> reply.done(VoidResult.DONE));
+                        },
+                        this::fail));
+    }
+
+    private void submit(
+            List<ConfChangeSingle> changes,
+            ConfChangeTransition transition,
+            ConfState expected,
+            Reply<ConfState> applied) {
+        LogFormat format = local.replica().format();
+        List<MemberTable.Details> context =
+                changes.stream().map(change -> known(change.nodeId())).toList();
+        SortedMap<Long, String> newcomers = MemberIds.byId();
+        for (ConfChangeSingle change : changes) {
+            if (change.type() != ConfChangeType.REMOVE_NODE && !expected.contains(change.nodeId())) {
+                newcomers.put(change.nodeId(), known(change.nodeId()).address());
+            }
+        }
+        local.newcomers()
+                .admit(
+                        newcomers,
+                        deadlineNanos,
+                        applied,
+                        admitted -> local.node()
+                                .changeConfiguration(
+                                        new ConfChangeV2(transition, changes, format.changeContext(context)),
+                                        format.nextContext(),
+                                        expected,
+                                        deadlineNanos,
+                                        admitted));
+    }
+
+    /**
+     * Returns the address and incarnation to include in a change for a member. Even a demotion includes them, because
+     * raftify's nodes take a member's address from every change that names the member.
+     */
+    private MemberTable.Details known(long id) {
+        Map<Long, MemberTable.Details> members =
+                local.replica().membership().table().members();
+        return goal.updates().getOrDefault(id, members.getOrDefault(id, MemberTable.Details.NOTHING));
+    }
+
+    private void fail(Failure failure) {
+        ConfState last = reached;
+        if (last == null) {
+            reply.failed(failure);
+        } else if (failure.kind() == Failure.Kind.CHANGE_PENDING
+                && deadlineNanos - local.clock().nanoTime() > RETRY_DELAY_NANOS) {
+            local.timer().schedule(() -> resume(last), RETRY_DELAY_NANOS);
+        } else {
+            reply.failed(new Failure(
+                    Failure.Kind.UNKNOWN,
+                    failure.leader(),
+                    "the change is applied in part (members: "
+                            + local.replica().membership().text() + "), repeat it to complete it: " + failure.text()));
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.request.VoidTask;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.ConfState;
+import java.util.List;
+
+/** Removes a member. A leader that is to be removed first transfers leadership, and the new leader removes it. */
+public record RemoveMemberTask(long id) implements VoidTask {
+    @Override
+    public CallKind kind() {
+        return CallKind.REMOVE;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.int64(id);
+    }
+
+    public static RemoveMemberTask read(ByteReader in) throws MalformedException {
+        RemoveMemberTask read = new RemoveMemberTask(in.int64("id"));
+        in.end("removal");
+        return read;
+    }
+
+    @Override
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
+        local.withMembership(deadlineNanos, reply, members -> {
+            ConfState configuration = members.configuration();
+            boolean lastVoter = configuration.voters().stream().allMatch(voter -> voter == id);
+            if (!configuration.contains(id)) {
+                // Already removed, but still wait for its groups to release it: a host that was replaced is removed
+                // before they do.
+                local.rules().awaitRelease(local, List.of(id), deadlineNanos, reply);
+            } else if (lastVoter) {
+                reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(id)
+                        + " is the last voter, without which there is no cluster;" + " close it instead"));
+            } else {
+                new RoleChangeTask(List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, id)), null)
+                        .perform(members, local, deadlineNanos, reply);
+            }
+        });
+    }
+}

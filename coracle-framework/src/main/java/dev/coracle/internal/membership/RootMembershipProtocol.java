@@ -1,0 +1,64 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.StartException;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.StorageException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The dialect-specific membership handling that a process needs for its root group: bootstrapping the initial members,
+ * joining, learning addresses and detecting removal. One instance is created for each start.
+ */
+public interface RootMembershipProtocol extends MembershipProtocol {
+    /**
+     * Returns the membership that applies before the first log entry.
+     *
+     * @throws StartException if the dialect does not support this member's address
+     */
+    Membership initialMembership(ClusterFile file) throws StartException;
+
+    /**
+     * Returns whether this member may vote only after the other initial members have confirmed that its ID has not been
+     * used before.
+     */
+    boolean needsConfirmation(ClusterFile file);
+
+    /**
+     * Asks the cluster to add this member.
+     *
+     * @param addresses the addresses of other members
+     * @return a future that completes when the leader acknowledges the join, or fails with a {@link StartException}
+     */
+    CompletableFuture<VoidResult> join(ClusterFile file, List<String> addresses, long deadlineNanos)
+            throws StorageException;
+
+    /**
+     * Returns a future that completes when a joining member has been promoted, or has caught up and is only waiting for
+     * other members to recover.
+     */
+    CompletableFuture<VoidResult> promoted();
+
+    /** Starts background tasks, once the node is running. */
+    default void start() {}
+
+    /** Called on the worker thread after this member's removal was applied. */
+    void removalApplied();
+
+    /** Returns a copy of the cluster file that includes the state that this dialect does not store in the log. */
+    default ClusterFile remember(ClusterFile file, MemberTable table) {
+        return file;
+    }
+
+    /**
+     * Adopts member addresses from an operator or another node. Returns false if this dialect accepts addresses only
+     * from the log.
+     */
+    default boolean learn(Map<Long, String> addresses) {
+        return false;
+    }
+}

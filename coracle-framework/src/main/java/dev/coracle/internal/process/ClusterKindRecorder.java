@@ -1,0 +1,43 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.state.ClusterKindDetector;
+import dev.coracle.node.StorageException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Adds the cluster kind to a data directory that an older version wrote without one. A wrong kind would prevent the
+ * directory's real application from starting. The member's own kind is therefore recorded only if the data from before
+ * this start confirms it.
+ */
+final class ClusterKindRecorder {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private ClusterKindRecorder() {}
+
+    static void watch(
+            ClusterKindDetector replayed,
+            String own,
+            RaftNodeHolder node,
+            DataDirectory directory,
+            World.Worker worker) {
+        var unused = replayed.found().thenAccept(evidence -> {
+            if (node.wasRecovered(evidence.index()) && ClusterKinds.match(own, evidence.kind())) {
+                worker.execute(() -> write(evidence.kind(), directory));
+            }
+        });
+    }
+
+    private static void write(String kind, DataDirectory directory) {
+        try {
+            directory.change(file -> file.withKind(kind));
+        } catch (StorageException e) {
+            LOG.info("the kind of the cluster could not be recorded; the next start tries again: {}", e.getMessage());
+        }
+    }
+}

@@ -1,0 +1,253 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.StartException;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.identity.InitialMemberIdCheck;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.local.MembershipView;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.member.NodeStarter;
+import dev.coracle.internal.membership.JoinTask;
+import dev.coracle.internal.membership.RootMembershipProtocol;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.node.StorageException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings an assembled member into its cluster. If necessary, the other initial members first confirm the member's ID.
+ * Then the Raft node starts, and a new member joins the cluster.
+ */
+final class MemberStarter {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final NodeStarter nodeStart;
+    private final RaftNodeHolder node;
+    private final MembershipView members;
+    private final RootMembershipProtocol protocol;
+    private final CompletableFuture<VoidResult> membershipApplied;
+    private final MemberLifecycle lifecycle;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final MemberTiming timing;
+    private final World.Threads threads;
+    private final DataDirectory directory;
+    private final Runnable onNodeStarted;
+
+    MemberStarter(
+            NodeStarter nodeStart,
+            RaftNodeHolder node,
+            MembershipView members,
+            RootMembershipProtocol protocol,
+            CompletableFuture<VoidResult> membershipApplied,
+            MemberLifecycle lifecycle,
+            Caller caller,
+            World.Worker worker,
+            MemberTiming timing,
+            World.Threads threads,
+            DataDirectory directory,
+            Runnable onNodeStarted) {
+        this.nodeStart = nodeStart;
+        this.node = node;
+        this.members = members;
+        this.protocol = protocol;
+        this.membershipApplied = membershipApplied;
+        this.lifecycle = lifecycle;
+        this.caller = caller;
+        this.worker = worker;
+        this.timing = timing;
+        this.threads = threads;
+        this.directory = directory;
+        this.onNodeStarted = onNodeStarted;
+    }
+
+    /** Starts the member, and returns when it participates in the cluster or is only waiting for other members. */
+    void start(MemberConfiguration<?, ?, ?> settings, long deadlineNanos) throws StartException, StorageException {
+        ClusterFile file = directory.member();
+        LOG.info(
+                "{} of cluster \"{}\" starts at {} in {}",
+                MemberIds.nameOf(file.id()),
+                file.clusterName(),
+                file.address(),
+                directory.path());
+        if (protocol.needsConfirmation(file)) {
+            runConfirmed(file);
+        } else {
+            run();
+            nodeStart.awaitRestored();
+        }
+        if (directory.member().state() == ClusterFile.State.JOINING) {
+            join(settings, deadlineNanos);
+        }
+    }
+
+    /**
+     * Starts an initial member once a majority of the other initial members have confirmed its ID. Blocks only for the
+     * first round of calls, and then continues in the background.
+     */
+    private void runConfirmed(ClusterFile file) throws StartException, StorageException {
+        InitialMemberIdCheck check = InitialMemberIdCheck.begin(caller, worker, timing.clock(), file);
+        node.delayedBy(check::progress);
+        CompletableFuture<VoidResult> running = check.confirmed().thenApply(confirmed -> {
+            try {
+                run();
+                return confirmed;
+            } catch (StorageException | StartException e) {
+                throw new CompletionException(e);
+            }
+        });
+        // Also wait for a stop, because a stop closes the worker, and the round would then never finish.
+        BlockingWaits.duringStart(threads, CompletableFuture.anyOf(running, check.firstRound(), lifecycle.stopped()));
+        nodeStart.requireRunning();
+        if (check.confirmed().isDone()) {
+            await(running);
+            nodeStart.awaitRestored();
+        } else {
+            LOG.info("{}: {}", MemberIds.nameOf(file.id()), check.progress());
+            var unused = running.whenComplete((done, failure) -> {
+                if (failure != null) {
+                    Throwable cause = failure.getCause() == null ? failure : failure.getCause();
+                    lifecycle.stop(new StopReason(StopReason.Kind.FAILED, String.valueOf(cause.getMessage()), cause));
+                }
+            });
+        }
+    }
+
+    private void run() throws StorageException, StartException {
+        ClusterFile file = directory.member();
+        boolean fresh = file.state() == ClusterFile.State.NEW;
+        if (!fresh && !directory.holdsLog()) {
+            throw new StorageException(
+                    "the log in " + directory.log() + " is missing, and with it what " + MemberIds.nameOf(file.id())
+                            + " voted for and acknowledged. Mount its volume, if it has one. Put it back if it was moved, but no older copy, and use"
+                            + " the kind of log that it had before; or remove the node from its cluster and let it"
+                            + " join again with an empty directory");
+        }
+        nodeStart.run(leadsFirst(file, fresh));
+        protocol.start();
+        onNodeStarted.run();
+    }
+
+    private static boolean leadsFirst(ClusterFile file, boolean fresh) {
+        boolean alone = file.state() != ClusterFile.State.JOINING
+                && file.peers().size() == 1
+                && file.peers().containsKey(file.id());
+        boolean chosen = file.firstMembers().stream()
+                .anyMatch(first -> first.id() == file.id() && first.role() == Member.Role.LEADER);
+        return alone || (fresh && chosen);
+    }
+
+    /**
+     * Asks the cluster to add this member, and waits until the change is applied locally. With the {@code founders}
+     * setting, the request is retried without limit. Each attempt therefore waits through {@code anyOf}, which removes
+     * its callbacks from long-lived futures and so avoids a leak.
+     */
+    private void join(MemberConfiguration<?, ?, ?> settings, long firstDeadlineNanos)
+            throws StartException, StorageException {
+        long deadlineNanos = firstDeadlineNanos;
+        long loggedNanos = timing.nanoTime() - LOG_INTERVAL_NANOS;
+        do {
+            try {
+                requestAdmission(settings.seedAddresses(), deadlineNanos);
+                break;
+            } catch (StartException e) {
+                boolean needsOperator = RefusalPhrase.FORMER_HOST_NEEDED.isIn(String.valueOf(e.getMessage()));
+                boolean mayWait = settings.mode instanceof MemberConfiguration.Mode.Founders
+                        || (needsOperator && firstDeadlineNanos - timing.nanoTime() > 0);
+                if (!mayWait || lifecycle.hasStopped() || !isTemporary(e)) {
+                    throw e;
+                }
+                if (timing.nanoTime() - loggedNanos >= LOG_INTERVAL_NANOS) {
+                    loggedNanos = timing.nanoTime();
+                    String text = MemberIds.nameOf(node.id()) + " waits to be added to its cluster: " + e.getMessage();
+                    if (needsOperator) {
+                        LOG.warn("{}", text);
+                    } else {
+                        LOG.info("{}", text);
+                    }
+                }
+                awaitUntil(membershipApplied, timing.nanoTime() + timing.electionNanos());
+                deadlineNanos = timing.nanoTime() + settings.startTimeoutNanos();
+            }
+        } while (!membershipApplied.isDone());
+        LOG.info("{} has joined", MemberIds.nameOf(node.id()));
+        awaitUntil(membershipApplied, deadlineNanos);
+        awaitUntil(protocol.promoted(), deadlineNanos);
+        nodeStart.requireRunning();
+    }
+
+    /**
+     * Returns whether a failed join is worth retrying: the cluster has no leader, or the leader cannot reach this
+     * member, whose host name may not resolve yet.
+     */
+    private boolean isTemporary(StartException failure) {
+        return !(failure.getCause() instanceof InterruptedException)
+                && (failure.kind() == StartException.Kind.UNREACHABLE
+                        || String.valueOf(failure.getMessage())
+                                .contains(
+                                        JoinTask.aboutAddress(directory.member().address())));
+    }
+
+    private void requestAdmission(List<String> seedAddresses, long deadlineNanos)
+            throws StartException, StorageException {
+        // Include the configured addresses: all known members may have moved since the join began.
+        List<String> addresses = Stream.concat(members.otherAddresses().stream(), seedAddresses.stream())
+                .distinct()
+                .toList();
+        CompletableFuture<VoidResult> accepted = protocol.join(directory.member(), addresses, deadlineNanos);
+        // Also watch the local log, which may show the change even if the response was lost.
+        CompletableFuture<Object> first = CompletableFuture.anyOf(accepted, membershipApplied, lifecycle.stopped());
+        var unused = first.thenAccept(outcome -> {
+            if (outcome instanceof StopReason reason) {
+                accepted.completeExceptionally(new StartException(
+                        StartException.Kind.REFUSED,
+                        "the node stopped while it joined: " + reason.text(),
+                        reason.cause()));
+            } else {
+                accepted.complete(VoidResult.DONE);
+            }
+        });
+        await(accepted);
+    }
+
+    /** Waits for a step of the join until the deadline. After that, the step continues in the background. */
+    private void awaitUntil(CompletableFuture<VoidResult> step, long deadlineNanos)
+            throws StartException, StorageException {
+        CompletableFuture<VoidResult> timeout = new CompletableFuture<>();
+        worker.schedule(() -> timeout.complete(VoidResult.DONE), Math.max(0, deadlineNanos - timing.nanoTime()));
+        await(CompletableFuture.anyOf(step, lifecycle.stopped(), timeout));
+    }
+
+    private <T> T await(CompletableFuture<T> future) throws StartException, StorageException {
+        BlockingWaits.duringStart(threads, future);
+        try {
+            return future.join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof StartException start) {
+                throw start;
+            }
+            if (e.getCause() instanceof StorageException storage) {
+                throw storage;
+            }
+            throw new IllegalStateException("the start failed", e.getCause());
+        }
+    }
+}

@@ -1,0 +1,267 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.Member;
+import dev.coracle.StartException;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.identity.BootstrapDiscovery;
+import dev.coracle.internal.membership.JoinTicket;
+import dev.coracle.internal.raftify.RaftifyTicket;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.node.StorageException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Determines the cluster and the member ID for an empty data directory, by bootstrapping a cluster or joining one
+ * according to the start mode.
+ */
+final class NewMemberInitializer {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private final MemberConfiguration<?, ?, ?> settings;
+    private final World world;
+    private final World.Worker worker;
+    private final DataDirectory directory;
+    private final SeedAddressClient seeds;
+    private final CompletableFuture<StopReason> stopped;
+
+    NewMemberInitializer(
+            MemberConfiguration<?, ?, ?> settings,
+            World world,
+            World.Worker worker,
+            DataDirectory directory,
+            SeedAddressClient seeds,
+            CompletableFuture<StopReason> stopped) {
+        this.settings = settings;
+        this.world = world;
+        this.worker = worker;
+        this.directory = directory;
+        this.seeds = seeds;
+        this.stopped = stopped;
+    }
+
+    /** Returns the member's first cluster file, which the caller stores. */
+    ClusterFile create(long deadlineNanos) throws StartException, StorageException {
+        return settings.mode instanceof MemberConfiguration.Mode.Founders ? foundOrJoin() : byMode(deadlineNanos);
+    }
+
+    /**
+     * Waits until this process can bootstrap a cluster with the other founders, or has been given an ID in their
+     * existing cluster.
+     */
+    private ClusterFile foundOrJoin() throws StartException, StorageException {
+        try (BootstrapDiscovery search = new BootstrapDiscovery(settings, world, worker, directory, stopped)) {
+            while (true) {
+                BootstrapDiscovery.Outcome outcome = search.next();
+                ClusterFile file = outcome instanceof BootstrapDiscovery.Outcome.Join join
+                        ? tryToJoin(join.addresses(), search)
+                        : founder((BootstrapDiscovery.Outcome.Found) outcome);
+                if (file != null && search.decide()) {
+                    return file;
+                }
+            }
+        }
+    }
+
+    private @Nullable ClusterFile tryToJoin(List<String> addresses, BootstrapDiscovery search) throws StartException {
+        long deadlineNanos = world.clock().nanoTime() + settings.requestTimeout.toNanos();
+        try {
+            return join(addresses, directory.promisedIncarnation(), deadlineNanos);
+        } catch (StartException e) {
+            if (e.kind() != StartException.Kind.UNREACHABLE) {
+                throw e;
+            }
+            search.waitFor("a majority of the cluster at " + addresses + " to give it a new id (" + e.getMessage()
+                    + "). Start the members that are down; if a majority has lost its data, recover the cluster");
+            return null;
+        }
+    }
+
+    private ClusterFile founder(BootstrapDiscovery.Outcome.Found cluster) throws StartException {
+        List<Member> members = cluster.members();
+        long incarnation = directory.promisedIncarnation();
+        long id = self(members).id();
+        ClusterFile file = file(Dialect.NATIVE, cluster.clusterId(), id, incarnation, members, addresses(members));
+        for (int i = 0; i < members.size(); i++) {
+            file = file.withConfirmed(
+                    members.get(i).id(), cluster.incarnations().get(i));
+        }
+        return members.size() == 1 && settings.isOnDisk() ? file.withFloor(CompatibilityVersion.CHECKPOINTS) : file;
+    }
+
+    private ClusterFile byMode(long deadlineNanos) throws StartException {
+        long incarnation = random();
+        Dialect dialect = settings.dialect == null ? Dialect.NATIVE : settings.dialect;
+        if (settings.mode instanceof MemberConfiguration.Mode.Listed listed) {
+            Member me = self(listed.members());
+            return file(
+                    dialect,
+                    newClusterId(dialect, listed.members()),
+                    me.id(),
+                    incarnation,
+                    listed.members(),
+                    addresses(listed.members()));
+        }
+        if (settings.mode instanceof MemberConfiguration.Mode.Join join) {
+            requireOtherAddress(join.addresses());
+            return join(join.addresses(), incarnation, deadlineNanos);
+        }
+        List<String> reachable = List.copyOf(seeds.callAll(settings.seedAddresses(), CallKind.DIALECT, settings.kind)
+                .keySet());
+        if (!reachable.isEmpty()) {
+            LOG.info("{} already form a cluster; joining it instead of creating a new one", reachable);
+            return join(reachable, incarnation, deadlineNanos);
+        }
+        long id = settings.id == 0 ? 1 : settings.id;
+        // If the system picks the port, the real address is written with the first log entry.
+        Member only = Member.voter(id, settings.raftAddress);
+        long clusterId = newClusterId(dialect, List.of(only));
+        ClusterFile founded = file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
+        // Require checkpoints from the start, so that no member with an on-heap state machine joins before the log
+        // requires them.
+        return settings.isOnDisk() ? founded.withFloor(CompatibilityVersion.CHECKPOINTS) : founded;
+    }
+
+    /**
+     * Returns the ID of a new cluster. Several initial members derive it from their shared settings, so that they all
+     * agree. A single founder chooses a random ID, so that it never reuses that of an earlier cluster.
+     */
+    private long newClusterId(Dialect dialect, List<Member> first) {
+        if (dialect != Dialect.NATIVE) {
+            return clusterIdOf(List.of());
+        }
+        return first.size() == 1 ? ClusterIds.founded(world.timeMillis(), random()) : clusterIdOf(first);
+    }
+
+    private ClusterFile join(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
+        Dialect detected = seeds.dialectOf(addresses, deadlineNanos);
+        if (settings.dialect != null && settings.dialect != detected) {
+            throw contradiction(settings.name("dialect") + ": " + ClusterFile.dialectText(settings.dialect)
+                    + " is not what " + addresses + " speak, " + ClusterFile.dialectText(detected));
+        }
+        if (detected == Dialect.RAFT_RS) {
+            RaftifyTicket ticket = seeds.raftifyTicket(addresses, deadlineNanos);
+            List<Member> members = ticket.members();
+            return file(detected, clusterIdOf(List.of()), ticket.id(), incarnation, members, addresses(members));
+        }
+        JoinTicket ticket = seeds.ticket(addresses, incarnation, deadlineNanos);
+        if (!ClusterKinds.mayShareCluster(settings.kind, ticket.kind())) {
+            // The relaying member did not check the kind, because it is older than its leader or does not know the
+            // application's name.
+            throw new StartException(
+                    StartException.Kind.REFUSED,
+                    settings.name("join") + ": the cluster at " + addresses + " runs "
+                            + ClusterKinds.describe(ticket.kind()) + ", but this member runs "
+                            + ClusterKinds.describe(settings.kind) + ". Correct the address");
+        }
+        return file(detected, ticket.clusterId(), ticket.id(), incarnation, List.of(), ticket.peers())
+                .withKind(ClusterKinds.moreSpecific(settings.kind, ticket.kind()));
+    }
+
+    private void requireOtherAddress(List<String> addresses) throws StartException {
+        String ownAddress = settings.ownAddress();
+        if (addresses.stream().allMatch(ownAddress::equals)) {
+            throw contradiction(settings.name("join") + ": " + ownAddress
+                    + " is this node's own address; it must be that of a member of the cluster");
+        }
+    }
+
+    private ClusterFile file(
+            Dialect dialect,
+            long clusterId,
+            long id,
+            long incarnation,
+            List<Member> first,
+            SortedMap<Long, String> peers) {
+        return new ClusterFile(
+                dialect,
+                clusterId,
+                settings.clusterName,
+                id,
+                incarnation,
+                ClusterFile.State.NEW,
+                "",
+                first,
+                peers,
+                MemberIds.byId(),
+                ClusterFile.Past.NONE,
+                settings.isHost() ? CompatibilityVersion.ofHosts(false) : CompatibilityVersion.NONE,
+                settings.kind,
+                dialect == Dialect.NATIVE && !first.isEmpty()
+                        ? new ClusterFile.Founding(first.size(), CompatibilityVersion.LEVEL)
+                        : ClusterFile.Founding.NONE);
+    }
+
+    private static SortedMap<Long, String> addresses(List<Member> members) {
+        SortedMap<Long, String> addresses = MemberIds.byId();
+        members.forEach(member -> addresses.put(member.id(), member.address()));
+        return addresses;
+    }
+
+    /** Finds this node among the listed members. */
+    Member self(List<Member> members) throws StartException {
+        String ownAddress = settings.ownAddress();
+        for (Member member : members) {
+            if (settings.id == 0 ? member.address().equals(ownAddress) : member.id() == settings.id) {
+                return member;
+            }
+        }
+        throw contradiction(
+                settings.id == 0
+                        ? settings.name("members") + ": none has the address " + ownAddress
+                                + " of this node; correct it, or select one with " + settings.name("id")
+                        : settings.name("members") + ": none has the id " + Long.toUnsignedString(settings.id)
+                                + " of this node");
+    }
+
+    private long random() {
+        long value = world.random().nextLong();
+        return value == 0 ? 1 : value;
+    }
+
+    /**
+     * Derives a cluster ID from a hash of the cluster name and the members, so that members started with different
+     * lists never form one cluster. raft-rs's dialect uses only the name, because its join tickets have no cluster ID.
+     */
+    private long clusterIdOf(List<Member> members) {
+        StringBuilder text = new StringBuilder(settings.clusterName).append('\n');
+        for (Member member : members) {
+            text.append(Long.toUnsignedString(member.id()))
+                    .append(' ')
+                    .append(member.role() == Member.Role.LEARNER ? "learner" : "voter")
+                    .append(' ')
+                    .append(member.address())
+                    .append('\n');
+        }
+        try {
+            byte[] digest =
+                    MessageDigest.getInstance("SHA-256").digest(text.toString().getBytes(StandardCharsets.UTF_8));
+            long id = ByteBuffer.wrap(digest).getLong();
+            return id == 0 ? 1 : id;
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java platform has SHA-256", e);
+        }
+    }
+
+    private static StartException contradiction(String text) {
+        return new StartException(StartException.Kind.CONTRADICTION, text);
+    }
+}

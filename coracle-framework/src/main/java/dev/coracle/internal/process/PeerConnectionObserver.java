@@ -1,0 +1,91 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.identity.CopiedDirectoryDetector;
+import dev.coracle.internal.identity.DuplicateClusterDetector;
+import dev.coracle.internal.local.MemberAddressTracker;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.membership.MemberRemovalHandler;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.version.MemberVersions;
+import dev.coracle.node.StorageException;
+import dev.coracle.transport.grpc.Handshake;
+import dev.coracle.transport.grpc.RefusalCode;
+import dev.coracle.transport.grpc.TransportListener;
+
+/** Forwards the transport's connection events and refusals to the components that depend on them. */
+final class PeerConnectionObserver implements TransportListener {
+    private final ReplicatedState<?, ?> replica;
+    private final MemberAddressTracker contacts;
+    private final CopiedDirectoryDetector copies;
+    private final MemberVersions versions;
+    private final DuplicateClusterDetector founderCheck;
+    private final MemberRemovalHandler departure;
+    private final MemberLifecycle lifecycle;
+    private final World.Worker worker;
+
+    PeerConnectionObserver(
+            ReplicatedState<?, ?> replica,
+            MemberAddressTracker contacts,
+            CopiedDirectoryDetector copies,
+            MemberVersions versions,
+            DuplicateClusterDetector founderCheck,
+            MemberRemovalHandler departure,
+            MemberLifecycle lifecycle,
+            World.Worker worker) {
+        this.replica = replica;
+        this.contacts = contacts;
+        this.copies = copies;
+        this.versions = versions;
+        this.founderCheck = founderCheck;
+        this.departure = departure;
+        this.lifecycle = lifecycle;
+        this.worker = worker;
+    }
+
+    @Override
+    public void connected(long peer, long incarnation) {
+        contacts.connected(peer);
+        copies.connected(peer);
+        versions.connected(peer);
+    }
+
+    @Override
+    public void disconnected(long peer) {
+        contacts.disconnected(peer);
+    }
+
+    @Override
+    public void mistaken(Handshake handshake) {
+        worker.execute(() -> founderCheck.calledBy(handshake));
+    }
+
+    @Override
+    public void misaddressed(Handshake handshake) {
+        mistaken(handshake);
+    }
+
+    @Override
+    public void refused(long peer, RefusalCode code, String text) {
+        if (code == RefusalCode.REMOVED) {
+            worker.execute(() -> {
+                if (!replica.membership().table().removed().contains(peer)) {
+                    departure.stopAsRemoved(MemberIds.nameOf(peer) + " says: " + text);
+                }
+            });
+        } else if (code == RefusalCode.COPY || code == RefusalCode.RUNS_ELSEWHERE) {
+            copies.refused(peer, code, text);
+        }
+    }
+
+    @Override
+    public void storageFailed(StorageException failure) {
+        lifecycle.fail(failure);
+    }
+
+    @Override
+    public void failed(Throwable error) {
+        lifecycle.fail(error);
+    }
+}

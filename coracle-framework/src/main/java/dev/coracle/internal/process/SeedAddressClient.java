@@ -1,0 +1,180 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.Caller;
+import dev.coracle.StartException;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.identity.StartupRemovalCheck;
+import dev.coracle.internal.membership.JoinTicket;
+import dev.coracle.internal.membership.ReserveIdTask;
+import dev.coracle.internal.raftify.RaftifyTicket;
+import dev.coracle.internal.request.RelayedRequest;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.StaggeredCalls;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.transport.grpc.CallException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The blocking calls that a starting member makes to its configured seed addresses before its own port is open. */
+final class SeedAddressClient {
+    private static final Duration DIALECT_TIMEOUT = Duration.ofSeconds(3);
+    private static final long DIALECT_RETRY_NANOS = 100_000_000;
+
+    private final MemberConfiguration<?, ?, ?> settings;
+    private final World world;
+    private final World.Worker worker;
+    private final CompletableFuture<StopReason> stopped;
+
+    SeedAddressClient(
+            MemberConfiguration<?, ?, ?> settings,
+            World world,
+            World.Worker worker,
+            CompletableFuture<StopReason> stopped) {
+        this.settings = settings;
+        this.world = world;
+        this.worker = worker;
+        this.stopped = stopped;
+    }
+
+    /**
+     * Calls each address once, except this node's own.
+     *
+     * @return the responses by address; a raftify node's response is empty
+     * @throws StartException if only clusters of a different kind respond
+     */
+    Map<String, byte[]> callAll(List<String> addresses, CallKind kind, String clusterKind) throws StartException {
+        Map<String, byte[]> replies = new LinkedHashMap<>();
+        String otherKind = null;
+        try (Caller caller = world.networks().caller(settings.channelCredentials, clusterKind)) {
+            Map<String, CompletableFuture<byte[]>> calls = new LinkedHashMap<>();
+            for (String address : addresses) {
+                if (!address.equals(settings.ownAddress())) {
+                    calls.put(address, caller.call(address, kind.number(), new byte[0], DIALECT_TIMEOUT));
+                }
+            }
+            for (Map.Entry<String, CompletableFuture<byte[]>> call : calls.entrySet()) {
+                BlockingWaits.duringStart(world.threads(), call.getValue());
+                try {
+                    replies.put(call.getKey(), call.getValue().join());
+                } catch (CompletionException e) {
+                    if (RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, e)) {
+                        // A raftify node listens there.
+                        replies.put(call.getKey(), new byte[0]);
+                    } else if (RpcCalls.isOtherCluster(e)) {
+                        otherKind = RpcCalls.text(e);
+                    }
+                }
+            }
+        } catch (IllegalArgumentException e) {
+            throw new StartException(StartException.Kind.UNREACHABLE, String.valueOf(e.getMessage()), e);
+        }
+        if (otherKind != null && replies.isEmpty()) {
+            throw new StartException(StartException.Kind.REFUSED, settings.name("bootstrap") + ": " + otherKind);
+        }
+        return replies;
+    }
+
+    /** Detects the cluster's dialect from the first address that responds. */
+    Dialect dialectOf(List<String> addresses, long deadlineNanos) throws StartException {
+        String lastError = "no request was sent";
+        try (Caller caller = newCaller()) {
+            while (world.clock().nanoTime() - deadlineNanos < 0) {
+                AtomicLong untrusted = new AtomicLong();
+                AtomicLong otherKinds = new AtomicLong();
+                CompletableFuture<Dialect> reply = StaggeredCalls.first(
+                        worker,
+                        addresses,
+                        StaggeredCalls.STEP_NANOS,
+                        address -> dialectAt(caller, address).whenComplete((dialect, error) -> {
+                            untrusted.addAndGet(error != null && RpcCalls.isUntrusted(error) ? 1 : 0);
+                            otherKinds.addAndGet(error != null && RpcCalls.isOtherCluster(error) ? 1 : 0);
+                        }));
+                BlockingWaits.duringStart(world.threads(), reply, stopped);
+                try {
+                    return reply.join();
+                } catch (CompletionException e) {
+                    if (e.getCause() instanceof IllegalArgumentException invalid) {
+                        throw invalid;
+                    }
+                    lastError = RpcCalls.text(e);
+                    if (RpcCalls.isLinkageFailure(e)) {
+                        throw new IllegalStateException(lastError, e.getCause());
+                    }
+                }
+                if (otherKinds.get()
+                        == addresses.stream()
+                                .filter(address -> !address.equals(settings.ownAddress()))
+                                .count()) {
+                    throw new StartException(StartException.Kind.REFUSED, settings.name("join") + ": " + lastError);
+                }
+                if (untrusted.get() == addresses.size()) {
+                    throw new StartException(
+                            StartException.Kind.REFUSED,
+                            "the members " + addresses + " and this one do not accept each other's certificates: "
+                                    + lastError);
+                }
+                CompletableFuture<Void> pause = new CompletableFuture<>();
+                worker.schedule(() -> pause.complete(null), DIALECT_RETRY_NANOS);
+                BlockingWaits.duringStart(world.threads(), pause, stopped);
+            }
+        } catch (IllegalArgumentException e) {
+            throw new StartException(StartException.Kind.UNREACHABLE, settings.name("join") + ": " + e.getMessage(), e);
+        }
+        throw new StartException(
+                StartException.Kind.UNREACHABLE, "none of the members " + addresses + " answers: " + lastError);
+    }
+
+    private static CompletableFuture<Dialect> dialectAt(Caller caller, String address) {
+        return caller.call(address, CallKind.DIALECT.number(), new byte[0], DIALECT_TIMEOUT)
+                .thenApply(reply ->
+                        new String(reply, StandardCharsets.UTF_8).equals(ClusterFile.dialectText(Dialect.RAFT_RS))
+                                ? Dialect.RAFT_RS
+                                : Dialect.NATIVE)
+                .exceptionallyCompose(error -> RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, error)
+                        ? CompletableFuture.completedFuture(Dialect.RAFT_RS)
+                        : CompletableFuture.failedFuture(error));
+    }
+
+    JoinTicket ticket(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
+        ReserveIdTask task = new ReserveIdTask(settings.clusterName, settings.ownAddress(), incarnation);
+        try (Caller caller = newCaller()) {
+            CompletableFuture<JoinTicket> ticket =
+                    new RelayedRequest<>(caller, worker, world.clock(), addresses, task, deadlineNanos).begin();
+            return BlockingWaits.forTicket(world.threads(), ticket, stopped);
+        }
+    }
+
+    RaftifyTicket raftifyTicket(List<String> addresses, long deadlineNanos) throws StartException {
+        try (Caller caller = newCaller()) {
+            return RaftifyTicket.request(
+                    world, worker, stopped, caller, addresses, settings.ownAddress(), deadlineNanos);
+        }
+    }
+
+    /** Asks the other members whether the member described by a cluster file has been removed. */
+    boolean wasRemoved(ClusterFile found) throws StartException {
+        List<String> others = settings.seedAddresses().stream()
+                .filter(address -> !address.equals(settings.ownAddress()))
+                .toList();
+        try (Caller caller = newCaller()) {
+            CompletableFuture<Boolean> removed = StartupRemovalCheck.ask(caller, others, found);
+            BlockingWaits.duringStart(world.threads(), removed, stopped);
+            return removed.join();
+        }
+    }
+
+    private Caller newCaller() {
+        return world.networks().caller(settings.channelCredentials, settings.kind);
+    }
+}

@@ -1,0 +1,99 @@
+package dev.coracle.internal.raftify;
+
+import dev.coracle.codec.SocketAddresses;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.request.LeaderMembershipPolicy;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Reply;
+import dev.coracle.transport.grpc.CallException;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The membership policy of a leader whose followers may run raftify: member IDs are reserved only in memory, and may be
+ * reused.
+ */
+public final class RaftifyMembershipPolicy implements LeaderMembershipPolicy {
+    /** The lowest ID that this leader has not reserved yet. Guarded by {@code this}. */
+    private long nextId;
+
+    @Override
+    public void reserveId(
+            LeaderTaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {
+        reply.done(reserve(local.replica().membership().table()));
+    }
+
+    /**
+     * Chooses the ID for a join ticket. As in raftify, a node at an existing member's address gets that member's ID.
+     */
+    @Override
+    public void ticketId(
+            LeaderTaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {
+        local.withMembership(deadlineNanos, reply, members -> {
+            for (Map.Entry<Long, MemberTable.Details> member :
+                    members.table().members().entrySet()) {
+                if (member.getValue().address().equals(address)) {
+                    reply.done(member.getKey());
+                    return;
+                }
+            }
+            reply.done(reserve(members.table()));
+        });
+    }
+
+    private synchronized long reserve(MemberTable table) {
+        long id = Long.compareUnsigned(table.nextId(), nextId) > 0 ? table.nextId() : nextId;
+        nextId = id + 1;
+        return id;
+    }
+
+    /**
+     * Refuses an ID only if it belongs to a member at a different address. The ID of a removed node is accepted,
+     * because raftify reuses IDs.
+     */
+    @Override
+    public @Nullable String additionRefusal(long id, String address, Membership members) {
+        String normalized = SocketAddresses.format(SocketAddresses.parse(address));
+        MemberTable.Details known = members.table().member(id);
+        // Two nodes may have been given the same ID, either by one raftify leader or by two.
+        return known == null || known.address().isEmpty() || known.address().equals(normalized)
+                ? null
+                : MemberIds.nameOf(id) + " is a member at " + known.address() + ", and not at " + normalized
+                        + ": remove it first, or start the new node with an empty directory to get another id";
+    }
+
+    /**
+     * Returns false, because raftify nodes give up joining at the first refusal, and do not respond to Coracle's calls.
+     */
+    @Override
+    public boolean waitsForSilentVoters() {
+        return false;
+    }
+
+    @Override
+    public String whyNoSessions() {
+        return "a cluster of raft-rs's dialect has no sessions: its entries contain only commands";
+    }
+
+    @Override
+    public String whyNoIncarnations() {
+        return "in a cluster of raft-rs's dialect nodes have no incarnations, "
+                + "and keep the addresses that they were added with";
+    }
+
+    /**
+     * Completes with true if the joining node runs raftify, which is detected by its not supporting Coracle's calls.
+     */
+    @Override
+    public CompletableFuture<Boolean> storesOnlyAfterJoining(LeaderTaskContext local, long joiner) {
+        String address = String.valueOf(local.contacts().addressOf(joiner));
+        return local.call(address, CallKind.IDENTIFY, new byte[0], GroupAddressBook.TIMEOUT)
+                .handle((response, error) -> RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, error));
+    }
+}

@@ -1,0 +1,195 @@
+package dev.coracle.internal.raftify;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.StartException;
+import dev.coracle.World;
+import dev.coracle.codec.SocketAddresses;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.membership.LearnerPromoter;
+import dev.coracle.internal.membership.MemberRemovalHandler;
+import dev.coracle.internal.membership.MembershipRecorder;
+import dev.coracle.internal.membership.RootMembershipProtocol;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.RawNode;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The membership protocol of clusters that may include raftify nodes. The log records little more than member IDs.
+ * Addresses come from join tickets, from the contexts of configuration changes, and from other members.
+ */
+public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
+    private final RaftNodeHolder node;
+    private final ReplicatedState<?, ?> replica;
+    private final DataDirectory directory;
+    private final LearnerPromoter promotion;
+    private final MemberRemovalHandler departure;
+    private final MembershipRecorder recorder;
+    private final AddressDiscovery discovery;
+    private final RemovalDetector removalDetector;
+    private final RaftifyForwarder forwarder;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final MemberTiming timing;
+    private final RaftifyFormat format;
+
+    public RaftifyMembershipProtocol(
+            RaftNodeHolder node,
+            ReplicatedState<?, ?> replica,
+            DataDirectory directory,
+            LearnerPromoter promotion,
+            MemberRemovalHandler departure,
+            MembershipRecorder recorder,
+            AddressDiscovery discovery,
+            RemovalDetector removalDetector,
+            RaftifyForwarder forwarder,
+            Caller caller,
+            World.Worker worker,
+            MemberTiming timing,
+            RaftifyFormat format) {
+        this.node = node;
+        this.replica = replica;
+        this.directory = directory;
+        this.promotion = promotion;
+        this.departure = departure;
+        this.recorder = recorder;
+        this.discovery = discovery;
+        this.removalDetector = removalDetector;
+        this.forwarder = forwarder;
+        this.caller = caller;
+        this.worker = worker;
+        this.timing = timing;
+        this.format = format;
+    }
+
+    @Override
+    public Membership initialMembership(ClusterFile file) throws StartException {
+        try {
+            SocketAddresses.parse(file.address());
+        } catch (IllegalArgumentException e) {
+            throw new StartException(
+                    StartException.Kind.CONTRADICTION,
+                    "this node's address, " + e.getMessage() + ", as required in a cluster of raft-rs's dialect");
+        }
+        format.learn(file.peers());
+        format.learn(Map.of(file.id(), file.address()));
+        ConfState configuration = format.initialConfiguration(file.firstMembers());
+        return new Membership(
+                0,
+                format.table(
+                        configuration,
+                        new MemberTable(
+                                MemberIds.byId(),
+                                file.past().removed(),
+                                file.past().nextId(),
+                                CompatibilityVersion.NONE)),
+                configuration);
+    }
+
+    @Override
+    public boolean needsConfirmation(ClusterFile file) {
+        return false;
+    }
+
+    @Override
+    public void configure(NodeConfig.Builder config) {
+        ClusterFile file = directory.member();
+        // Disable checkQuorum, as raftify does by default. A lagging raftify node campaigns in ever higher terms, and
+        // members that ignored it while they have a leader would lock it out permanently.
+        config.initialConfiguration(format.initialConfiguration(file.firstMembers()))
+                .checkQuorum(false)
+                .shareCommit(true);
+        for (Member first : file.firstMembers()) {
+            if (first.role() == Member.Role.LEADER && first.id() != file.id()) {
+                config.firstLeader(first.id());
+            }
+        }
+    }
+
+    @Override
+    public CompletableFuture<VoidResult> join(ClusterFile file, List<String> addresses, long deadlineNanos)
+            throws StorageException {
+        directory.setAwaitsVote(true);
+        return new RaftifyRequestRetrier(caller, worker, timing.clock())
+                .add(addresses, file.id(), file.address(), deadlineNanos)
+                .thenApply(added -> VoidResult.DONE);
+    }
+
+    @Override
+    public CompletableFuture<VoidResult> promoted() {
+        return promotion.promoted();
+    }
+
+    @Override
+    public List<String> warnings() {
+        return promotion.warnings();
+    }
+
+    @Override
+    public void start() {
+        removalDetector.watch();
+    }
+
+    @Override
+    public void leaderChanged(long leader) {
+        // Forget which addresses run raftify, because a different implementation may be listening there by now.
+        forwarder.forgetAll();
+    }
+
+    @Override
+    public void membershipChanged() {
+        promotion.membershipChanged(replica.membership().configuration());
+        if (discovery.lacksAddresses()) {
+            worker.execute(() -> discovery.askForAddresses(this::learn));
+        }
+    }
+
+    /**
+     * Stops this member after its removal, but only once it has no leader. raftify reuses IDs, so the removal in the
+     * log may refer to an earlier node with the same ID.
+     */
+    @Override
+    public void removalApplied() {
+        if (node.leader() == RawNode.NONE || node.hasStopped()) {
+            departure.stopAsRemoved("the cluster removed it");
+            return;
+        }
+        worker.schedule(
+                () -> {
+                    if (replica.membership().table().removed().contains(node.id())) {
+                        removalApplied();
+                    }
+                },
+                timing.tickNanos());
+    }
+
+    @Override
+    public ClusterFile remember(ClusterFile file, MemberTable table) {
+        return file.withPast(new ClusterFile.Past(table.removed(), table.nextId()));
+    }
+
+    @Override
+    public boolean learn(Map<Long, String> addresses) {
+        if (replica.membership().equals(Membership.NONE)) {
+            // Ignore the addresses while the member is starting. Recording its empty membership would erase the one in
+            // the cluster file.
+            return false;
+        }
+        discovery.learn(addresses);
+        recorder.persistSoon(this);
+        return true;
+    }
+}

@@ -1,0 +1,170 @@
+package dev.coracle.internal.read;
+
+import dev.coracle.Caller;
+import dev.coracle.Consistency;
+import dev.coracle.Member;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.future.RequestPromise;
+import dev.coracle.internal.local.MembershipView;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the application's reads on the local member's state machine, and the waits that are built on reads, such as
+ * waiting for a leader. Thread-safe.
+ */
+public final class LocalReadService<S> {
+    /**
+     * Starts a read of a particular consistency on the node, which completes the callback once the state machine may be
+     * read.
+     */
+    private interface ReadRequest {
+        void start(RaftNode node, long deadlineNanos, Reply<Long> reply);
+    }
+
+    private final S machine;
+    private final RaftNodeHolder node;
+    private final PendingRequestTracker requests;
+    private final MembershipView view;
+    private final Caller caller;
+    private final RequestTimer timer;
+    private final MemberTiming timing;
+
+    public LocalReadService(
+            S machine,
+            RaftNodeHolder node,
+            PendingRequestTracker requests,
+            MembershipView view,
+            Caller caller,
+            RequestTimer timer,
+            MemberTiming timing) {
+        this.machine = machine;
+        this.node = node;
+        this.requests = requests;
+        this.view = view;
+        this.caller = caller;
+        this.timer = timer;
+        this.timing = timing;
+    }
+
+    public <T extends @Nullable Object> CompletableFuture<T> read(
+            Consistency consistency, Function<? super S, ? extends T> query, Duration timeout) {
+        return read(query, timeout, (running, deadlineNanos, reply) -> {
+            switch (consistency) {
+                case LINEARIZABLE -> running.read(deadlineNanos, reply);
+                case LEASE -> running.leaseRead(deadlineNanos, reply);
+                case STALE -> running.staleRead(deadlineNanos, reply);
+            }
+        });
+    }
+
+    public <T extends @Nullable Object> CompletableFuture<T> readAt(
+            long index, Function<? super S, ? extends T> query) {
+        return read(
+                query,
+                requests.timeout(),
+                (running, deadlineNanos, reply) -> running.readAt(index, deadlineNanos, reply));
+    }
+
+    private <T extends @Nullable Object> CompletableFuture<T> read(
+            Function<? super S, ? extends T> query, Duration timeout, ReadRequest request) {
+        long deadlineNanos = requests.deadline(timeout);
+        RequestPromise<T> promise = requests.newPromise();
+        PendingRequestTracker.Request<T> pending = requests.newRead(promise, 0);
+        if (pending.tryAdmit()) {
+            start(
+                    request,
+                    deadlineNanos,
+                    new LocalRead<S, T>(
+                            machine, query, deadlineNanos, requests.route().overruns(), pending));
+        }
+        return promise;
+    }
+
+    /**
+     * Starts a read, waiting first for the Raft node to start if necessary. An initial member starts its node only
+     * after the other initial members have confirmed its ID.
+     */
+    private void start(ReadRequest request, long deadlineNanos, Reply<Long> reply) {
+        RaftNode running = node.get();
+        if (running != null) {
+            request.start(running, deadlineNanos, reply);
+            return;
+        }
+        long leftNanos = deadlineNanos - timing.nanoTime();
+        if (leftNanos <= 0 || node.hasStopped()) {
+            reply.failed(node.notRunning());
+        } else {
+            timer.schedule(() -> start(request, deadlineNanos, reply), Math.min(leftNanos, timing.tickNanos()));
+        }
+    }
+
+    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
+    public CompletableFuture<@Nullable Void> awaitAppliedEverywhere(long index) {
+        long deadlineNanos = requests.deadline(requests.timeout());
+        RequestPromise<@Nullable Void> promise = requests.newPromise();
+        PendingRequestTracker.Request<@Nullable Void> pending =
+                requests.newRequest(promise, PendingRequestTracker.REQUEST_OVERHEAD_BYTES);
+        if (pending.tryAdmit()) {
+            new AllMembersAppliedWaiter(node, view, caller, timing, index, deadlineNanos, new Reply<>() {
+                        @Override
+                        public void done(VoidResult done) {
+                            pending.done(null);
+                        }
+
+                        @Override
+                        public void failed(Failure failure) {
+                            pending.readFailed(failure, deadlineNanos);
+                        }
+                    })
+                    .start();
+        }
+        return promise;
+    }
+
+    public CompletableFuture<Member> awaitLeader() {
+        RequestPromise<Member> promise = requests.newPromise();
+        awaitLeader(requests.deadline(requests.timeout()), requests.newRequest(promise, 0));
+        return promise;
+    }
+
+    private void awaitLeader(long deadlineNanos, PendingRequestTracker.Request<Member> pending) {
+        Reply<Long> reply = new Reply<>() {
+            @Override
+            public void done(Long index) {
+                Member leader = view.leader(RawNode.NONE);
+                if (leader != null) {
+                    pending.done(leader);
+                } else {
+                    failed(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, "the leader's address is not known yet"));
+                }
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                if (node.hasStopped() || timing.nanoTime() - deadlineNanos >= 0) {
+                    pending.readFailed(failure, deadlineNanos);
+                    return;
+                }
+                timer.schedule(() -> awaitLeader(deadlineNanos, pending), timing.tickNanos());
+            }
+        };
+        RaftNode running = node.get();
+        if (running == null) {
+            reply.failed(node.notRunning());
+        } else {
+            running.read(deadlineNanos, reply);
+        }
+    }
+}

@@ -1,0 +1,115 @@
+package dev.coracle.internal.records;
+
+import dev.coracle.Codec;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The schema of the values that {@link Codec#records} encodes: the names and types of their components. The schema is a
+ * graph, since types may be recursive. It is stored as a version byte, a CRC-32C of the remaining bytes, and this
+ * record encoded by a {@link RecordCodec}.
+ *
+ * @param codecs the root type of each of a member's codecs, named by the codec's role; codecs without records are
+ *     omitted
+ */
+public record CodecSchema(List<Part> codecs, List<Type> types) {
+    static final String RECORD = "record";
+    static final String SEALED = "sealed";
+    static final String ENUM = "enum";
+    static final String NULLABLE = "Codec.nullable";
+    static final String LIST = "Codec.list";
+
+    private static final byte VERSION = 1;
+    private static final int HEAD_BYTES = 1 + Integer.BYTES;
+
+    /**
+     * One type in a schema, which is a node of the schema's graph.
+     *
+     * @param kind the encoding, which is the same for types that can read each other's bytes, such as {@code int} and
+     *     {@code long}
+     * @param name the type's name, for error messages
+     * @param parts the type's components, permitted types, constants or element types
+     */
+    public record Type(String kind, String name, List<Part> parts) {
+        public Type {
+            Objects.requireNonNull(kind);
+            parts = List.copyOf(parts);
+        }
+    }
+
+    /**
+     * A named reference to a type, such as a record component. This is an edge of the schema's graph.
+     *
+     * @param type an index into the schema's list of types
+     */
+    public record Part(String name, int type) {
+        public Part {
+            Objects.requireNonNull(name);
+        }
+    }
+
+    public CodecSchema {
+        int count = types.size();
+        codecs.forEach(part -> Objects.checkIndex(part.type(), count));
+        types.forEach(type -> type.parts().forEach(part -> Objects.checkIndex(part.type(), count)));
+    }
+
+    /** Returns the schema of a member's codecs for commands, results and state. */
+    public static CodecSchema of(Codec<?> commands, Codec<?> results, @Nullable Codec<?> state) {
+        return of(commands, results, state, Map.of());
+    }
+
+    /**
+     * Returns the schema of a member's codecs, including additional codecs that are keyed by role. Versions that do not
+     * know a role ignore it.
+     */
+    public static CodecSchema of(
+            Codec<?> commands, Codec<?> results, @Nullable Codec<?> state, Map<String, Codec<?>> further) {
+        CodecSchemaBuilder builder = new CodecSchemaBuilder()
+                .add("commands", commands)
+                .add("results", results)
+                .add("state", state);
+        new TreeMap<>(further).forEach(builder::add);
+        return builder.build();
+    }
+
+    /** Returns an ID for this schema, which is the same on all members that use the same types. */
+    public String id() {
+        return "shape-" + HexFormat.of().formatHex(encode(), 1, HEAD_BYTES);
+    }
+
+    public byte[] encode() {
+        byte[] body = new RecordCodec<>(CodecSchema.class).encode(this);
+        return ByteBuffer.allocate(HEAD_BYTES + body.length)
+                .put(VERSION)
+                .putInt(checksum(body))
+                .put(body)
+                .array();
+    }
+
+    /**
+     * Decodes a schema from its stored form.
+     *
+     * @throws IllegalArgumentException if the bytes are corrupt or have an unknown version
+     */
+    public static CodecSchema decode(byte[] bytes) {
+        TypeEncodingResolver.require(bytes.length >= HEAD_BYTES, "it has only " + bytes.length + " bytes");
+        TypeEncodingResolver.require(bytes[0] == VERSION, "its version " + bytes[0] + " must be " + VERSION);
+        byte[] body = Arrays.copyOfRange(bytes, HEAD_BYTES, bytes.length);
+        TypeEncodingResolver.require(ByteBuffer.wrap(bytes).getInt(1) == checksum(body), "its checksum is wrong");
+        return new RecordCodec<>(CodecSchema.class).decode(body);
+    }
+
+    private static int checksum(byte[] bytes) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes);
+        return (int) checksum.getValue();
+    }
+}

@@ -1,0 +1,59 @@
+package dev.coracle.internal.records;
+
+import dev.coracle.Codec;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decodes the results of commands and queries for callers that may run an older version of the application than the
+ * leader.
+ */
+public final class LenientResultDecoder {
+    private LenientResultDecoder() {}
+
+    /** A codec that delegates to another codec. */
+    public interface Delegating {
+        Codec<?> current();
+    }
+
+    /**
+     * Signals that an encoded record has more components than the reader's type. If more data follows, the extra
+     * components can be skipped only with the writer's schema.
+     */
+    static final class UnknownComponentsException extends IllegalArgumentException {
+        private static final long serialVersionUID = 1;
+
+        UnknownComponentsException(String text) {
+            super(text);
+        }
+    }
+
+    public static <R extends @Nullable Object> R decode(Codec<R> codec, byte[] bytes) {
+        return codec instanceof Codec.LenientForResults<R> lenient ? lenient.decodeResult(bytes) : codec.decode(bytes);
+    }
+
+    /**
+     * Decodes a result. If {@code written}, the {@link #shapeOf schema} of the writer's codec, is not null, components
+     * that the reader does not know are dropped first.
+     */
+    public static <R extends @Nullable Object> R decode(Codec<R> codec, byte[] bytes, @Nullable CodecSchema written) {
+        return decode(codec, written == null ? bytes : ResultTrimmer.trim(bytes, written, shapeOf(codec)));
+    }
+
+    public static CodecSchema shapeOf(Codec<?> codec) {
+        return new CodecSchemaBuilder()
+                .add("results", codec instanceof Delegating wrapper ? wrapper.current() : codec)
+                .build();
+    }
+
+    /** Returns whether a result that failed to decode could be decoded with the writer's schema. */
+    public static boolean needsShape(Throwable failure) {
+        Throwable cause = failure;
+        for (int depth = 0; cause != null && depth <= 2 * ValueWriter.MAX_DEPTH; depth++) {
+            if (cause instanceof UnknownComponentsException) {
+                return true;
+            }
+            cause = cause.getClass() == IllegalArgumentException.class ? cause.getCause() : null;
+        }
+        return false;
+    }
+}

@@ -1,0 +1,23 @@
+package dev.coracle.internal.request;
+
+/** Forwards tasks to leaders that run another Raft implementation and do not understand Coracle's RPCs. */
+public interface ForeignLeaderForwarder {
+    /** The implementation for a cluster in which every member runs Coracle. It forwards nothing. */
+    ForeignLeaderForwarder NONE = new ForeignLeaderForwarder() {};
+
+    /**
+     * Sends one try and returns true if the leader is known to run another Raft implementation. Otherwise returns
+     * false.
+     */
+    default boolean forward(RetryingRequest<?> attempt, long leader, String address) {
+        return false;
+    }
+
+    /**
+     * Returns whether a call failed because the node at the address runs another Raft implementation. If so, the
+     * address is remembered for later requests.
+     */
+    default boolean recognize(Throwable error, String address) {
+        return false;
+    }
+}

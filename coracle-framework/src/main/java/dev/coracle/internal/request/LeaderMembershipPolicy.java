@@ -1,0 +1,111 @@
+package dev.coracle.internal.request;
+
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfState;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leader's membership policy, which depends on the protocol dialect: which IDs the leader assigns, and which
+ * requests it refuses.
+ */
+public interface LeaderMembershipPolicy {
+    /** Reserves an ID for a new member. This leader will not assign the ID to any other node. */
+    void reserveId(LeaderTaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply);
+
+    /** Chooses the ID for a join ticket. The ID is new, unless the dialect recognizes the joining node. */
+    default void ticketId(
+            LeaderTaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {
+        reserveId(local, address, incarnation, deadlineNanos, reply);
+    }
+
+    /** Returns the reason why a node cannot be added with this ID and address, or null if it can be added. */
+    @Nullable
+    String additionRefusal(long id, String address, Membership members);
+
+    /**
+     * Returns whether the leader guards against unresponsive voters: it delays a joiner's promotion until all voters
+     * keep up, and refuses to remove half of the voters in one change.
+     */
+    boolean waitsForSilentVoters();
+
+    /**
+     * Checks whether a joiner may remove the existing member whose address the joiner has taken over. The future
+     * completes with the reason for a refusal, or with an empty string if the removal is allowed.
+     */
+    default CompletableFuture<String> lossRefusal(long id, long deadlineNanos) {
+        return CompletableFuture.completedFuture("");
+    }
+
+    /** Called after a joiner that was configured to replace a member has been added. */
+    default void onReplaced(long joiner, long replaced) {}
+
+    /**
+     * Returns the ID of the voter to demote in the same configuration change that promotes a learner, or 0 if there is
+     * none.
+     */
+    default long yieldingVoter(LeaderTaskContext local, ConfState current) {
+        return 0;
+    }
+
+    /** Returns whether the members' addresses are stored in the log. */
+    default boolean recordsAddresses() {
+        return true;
+    }
+
+    /**
+     * Returns whether voters have duties outside this group. If so, a voter must be demoted and
+     * {@linkplain #awaitRelease released} from those duties before it is removed.
+     */
+    default boolean releasesVoters() {
+        return false;
+    }
+
+    /**
+     * Returns the reason why the voters in {@code ids} could not be released from their duties if only
+     * {@code remainingVoters} were left, or null if they could.
+     */
+    default @Nullable String releaseRefusal(List<Long> ids, List<Long> remainingVoters) {
+        return null;
+    }
+
+    /**
+     * Checks for obstacles to releasing the voters that only other members know about. This is the asynchronous
+     * complement of {@link #releaseRefusal}, and does not block.
+     */
+    default void checkRelease(List<Long> ids, List<Long> remainingVoters, long deadlineNanos, Reply<VoidResult> reply) {
+        reply.done(VoidResult.DONE);
+    }
+
+    /**
+     * Completes {@code reply} once nothing depends on the given non-voting members any longer, so that they may stop.
+     * Does not block.
+     */
+    default void awaitRelease(LeaderTaskContext local, List<Long> ids, long deadlineNanos, Reply<VoidResult> reply) {
+        reply.done(VoidResult.DONE);
+    }
+
+    /** Returns the reason why this dialect does not support client sessions, or null if it supports them. */
+    default @Nullable String whyNoSessions() {
+        return null;
+    }
+
+    /**
+     * Returns the reason why this dialect does not support incarnations (the IDs of data directories), or null if it
+     * supports them.
+     */
+    default @Nullable String whyNoIncarnations() {
+        return null;
+    }
+
+    /**
+     * Checks whether a joiner stores no entries until its join request has completed. The leader must not wait for such
+     * a joiner to catch up.
+     */
+    default CompletableFuture<Boolean> storesOnlyAfterJoining(LeaderTaskContext local, long joiner) {
+        return CompletableFuture.completedFuture(false);
+    }
+}

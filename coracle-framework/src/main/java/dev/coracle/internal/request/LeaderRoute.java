@@ -1,0 +1,76 @@
+package dev.coracle.internal.request;
+
+import dev.coracle.node.Failure;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/** Delivers requests to the leader, and holds ("parks") the requests that are waiting for a retry. Thread-safe. */
+public abstract class LeaderRoute {
+    private final ParkedRequests parked;
+    private final AtomicLong attempts = new AtomicLong();
+
+    @SuppressWarnings("this-escape") // The watchdog's constructor only stores the route.
+    private final RequestDeadlineWatchdog overruns = new RequestDeadlineWatchdog(this);
+
+    protected LeaderRoute(ParkedRequests parked) {
+        this.parked = parked;
+    }
+
+    public abstract long nanoTime();
+
+    /**
+     * Returns the initial timeout per try, for tasks that have one. The timeout is long enough to elect a new leader.
+     */
+    public abstract long firstTryNanos();
+
+    /**
+     * Runs a non-blocking task after a delay. A member that is stopping runs the task early, and a closed client
+     * discards it.
+     */
+    public abstract void schedule(Runnable task, long delayNanos);
+
+    /** Returns whether the member or client that owns this route has stopped. */
+    public abstract boolean hasStopped();
+
+    /** Returns the failure for a request that is submitted before startup or after shutdown. */
+    public abstract Failure notRunning();
+
+    /** Returns whether the given member is the known leader and is not the local member. */
+    public abstract boolean knowsLeader(long expected);
+
+    /**
+     * Sends one try of a request. Does not block, and reports the try's outcome to {@code attempt} exactly once.
+     *
+     * @param leftNanos the timeout of this try
+     */
+    public abstract <T extends @Nullable Object> void send(RetryingRequest<T> attempt, long leftNanos);
+
+    public final RequestDeadlineWatchdog overruns() {
+        return overruns;
+    }
+
+    public final ParkedRequests parked() {
+        return parked;
+    }
+
+    final long nextAttempt() {
+        return attempts.incrementAndGet();
+    }
+
+    /** Schedules a retry after a delay. The retry happens earlier if the leader changes. */
+    final void park(RetryingRequest<?> attempt, long delayNanos) {
+        parked.add(attempt);
+        // Mark the request only after adding it. Otherwise an earlier timer could wake it first, and the map entry
+        // would leak.
+        attempt.markParked();
+        schedule(attempt::wake, delayNanos);
+        if (hasStopped()) {
+            // The shutdown may already have closed the timer and failed the other parked attempts.
+            attempt.stop(notRunning());
+        }
+    }
+
+    final void unpark(RetryingRequest<?> attempt) {
+        parked.remove(attempt);
+    }
+}

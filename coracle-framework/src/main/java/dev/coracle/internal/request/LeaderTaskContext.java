@@ -1,0 +1,183 @@
+package dev.coracle.internal.request;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.local.PendingJoiners;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.node.Clock;
+import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.Status;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The parts of a running member that a {@link LeaderTask} uses. */
+public record LeaderTaskContext(
+        RaftNode node,
+        ReplicatedState<?, ?> replica,
+        LeaderMembershipPolicy rules,
+        NewMemberCompatibilityCheck newcomers,
+        CommandAdmissionGate commands,
+        @Nullable LeaderBackgroundWork ownWork,
+        GroupIdentity identity,
+        Caller caller,
+        GroupAddressBook contacts,
+        PendingJoiners joiners,
+        Clock clock,
+        RequestTimer timer,
+        long electionNanos) {
+    private static final String REPLICATING = "StateReplicate";
+
+    /** Proposes an encoded command, including its envelope, if the {@link CommandAdmissionGate} admits it. */
+    public void propose(byte[] data, CommandRequirements needed, long deadlineNanos, Reply<@Nullable Object> reply) {
+        commands.pass(
+                data,
+                needed,
+                deadlineNanos,
+                reply,
+                (entry, timeMillis, admitted) ->
+                        node.propose(entry, replica.format().commandContext(timeMillis), deadlineNanos, admitted));
+    }
+
+    /**
+     * Calls {@code next} on the applier thread with the current membership, or fails if this node is not the leader. A
+     * linearizable read comes first, because a new leader may not yet have applied its predecessors' entries and would
+     * decide on a stale membership.
+     */
+    public void withMembership(long deadlineNanos, Reply<?> reply, Consumer<Membership> next) {
+        node.read(deadlineNanos, ReplyCallbacks.onDone(reply, index -> {
+            long leader = node.view().leader();
+            if (leader == node.id()) {
+                next.accept(replica.membership());
+            } else {
+                reply.failed(notLeader(leader));
+            }
+        }));
+    }
+
+    /** Calls another node. A malformed address fails the call. */
+    public CompletableFuture<byte[]> call(String address, CallKind kind, byte[] request, Duration timeout) {
+        try {
+            return caller.call(address, kind.number(), request, timeout);
+        } catch (IllegalArgumentException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /** Fails {@code reply} and returns true if the dialect does not support sessions. */
+    public boolean refusesSessions(Reply<?> reply) {
+        return refuses(rules.whyNoSessions(), reply);
+    }
+
+    /** Fails {@code reply} and returns true if the dialect does not support incarnations. */
+    public boolean refusesIncarnations(Reply<?> reply) {
+        return refuses(rules.whyNoIncarnations(), reply);
+    }
+
+    private static boolean refuses(@Nullable String reason, Reply<?> reply) {
+        if (reason != null) {
+            reply.failed(ReplyCallbacks.refused(reason));
+        }
+        return reason != null;
+    }
+
+    public Failure notLeader(long leader) {
+        return new Failure(Failure.Kind.NOT_LEADER, leader, MemberIds.nameOf(node.id()) + " does not lead");
+    }
+
+    /**
+     * Transfers leadership to the most up-to-date responsive member of {@code voters}. This method always fails
+     * {@code reply}: with {@code NOT_LEADER} and the new leader after a successful transfer, and otherwise with the
+     * reason why no transfer took place.
+     */
+    public void handOver(List<Long> voters, long deadlineNanos, Reply<?> reply) {
+        node.status(deadlineNanos, ReplyCallbacks.onDone(reply, status -> {
+            // A peer that has just disconnected or is far behind is not in the replicate state.
+            List<Long> candidates = status.raft().progress().stream()
+                    .filter(peer -> peer.id() != node.id()
+                            && voters.contains(peer.id())
+                            && peer.recentlyActive()
+                            && peer.state().equals(REPLICATING))
+                    .sorted(Comparator.comparingLong(Status.PeerProgress::match).reversed())
+                    .map(Status.PeerProgress::id)
+                    .toList();
+            if (candidates.isEmpty()) {
+                reply.failed(new Failure(
+                        Failure.Kind.TRANSFERRING,
+                        node.id(),
+                        "no other voter is ready to take over from the leader, " + MemberIds.nameOf(node.id())));
+                return;
+            }
+            transferToFirst(candidates, deadlineNanos, reply);
+        }));
+    }
+
+    /**
+     * Transfers leadership after pausing the leader's background work. Waits at most half an election timeout for that
+     * work to finish.
+     */
+    public void transferTo(long target, long deadlineNanos, Reply<Long> reply) {
+        LeaderBackgroundWork work = ownWork;
+        if (work == null || target == node.id()) {
+            node.transferLeadership(target, deadlineNanos, reply);
+            return;
+        }
+        AtomicBoolean hasBegun = new AtomicBoolean();
+        Runnable transfer = new Runnable() {
+            @Override
+            public void run() {
+                if (!hasBegun.getAndSet(true)) {
+                    node.transferLeadership(
+                            target,
+                            deadlineNanos,
+                            ReplyCallbacks.of(
+                                    leader -> {
+                                        work.release(this);
+                                        reply.done(leader);
+                                    },
+                                    failure -> {
+                                        work.release(this);
+                                        reply.failed(failure);
+                                    }));
+                }
+            }
+        };
+        work.hold(transfer);
+        timer.schedule(transfer, Math.max(0, Math.min(electionNanos, deadlineNanos - clock.nanoTime()) / 2));
+    }
+
+    /**
+     * Tries to transfer leadership to each candidate in order until one accepts. A candidate declines if its disk is
+     * full or its state machine is stalled.
+     */
+    private void transferToFirst(List<Long> candidates, long deadlineNanos, Reply<?> reply) {
+        transferTo(candidates.get(0), deadlineNanos, new Reply<>() {
+            @Override
+            public void done(Long leader) {
+                reply.failed(notLeader(leader));
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                boolean declined = failure.kind() == Failure.Kind.REFUSED_TRANSFER && failure.leader() == node.id();
+                if (declined && candidates.size() > 1) {
+                    transferToFirst(candidates.subList(1, candidates.size()), deadlineNanos, reply);
+                } else {
+                    reply.failed(new Failure(Failure.Kind.TRANSFERRING, failure.leader(), failure.text()));
+                }
+            }
+        });
+    }
+}

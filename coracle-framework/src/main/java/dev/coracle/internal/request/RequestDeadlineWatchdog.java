@@ -1,0 +1,115 @@
+package dev.coracle.internal.request;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Enforces the deadlines of requests whose last step runs application code, such as a query or a result codec. At that
+ * point the node or the transport has already responded and no longer tracks the deadline. One periodic check covers
+ * all requests.
+ */
+public final class RequestDeadlineWatchdog {
+    private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /**
+     * The check interval for requests with a distant deadline. It is long because few requests reach their deadline,
+     * and a busy host has many routes to check.
+     */
+    private static final long LONG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** A request that runs application code. */
+    public interface Request {
+        long deadlineNanos();
+
+        /** Fails the request because its application code did not return before the deadline or before shutdown. */
+        void overran();
+    }
+
+    private final LeaderRoute route;
+
+    /**
+     * The requests that are running application code. The thread that removes a request must complete it. Guarded by
+     * {@code this}, as is {@link #scheduled}.
+     */
+    private final Set<Request> running = new LinkedHashSet<>();
+
+    private boolean scheduled;
+
+    /**
+     * The time at which the next check is due. A check that was scheduled for any other time is obsolete and does
+     * nothing.
+     */
+    private volatile long dueNanos;
+
+    RequestDeadlineWatchdog(LeaderRoute route) {
+        this.route = route;
+    }
+
+    /** Starts watching a request's deadline. Call this method before running the application's code. */
+    public void enter(Request request) {
+        synchronized (this) {
+            running.add(request);
+            if ((scheduled && dueNanos - request.deadlineNanos() <= 0) || route.hasStopped()) {
+                return;
+            }
+        }
+        checkWithin(
+                request.deadlineNanos() - route.nanoTime() < LONG_INTERVAL_NANOS
+                        ? CHECK_INTERVAL_NANOS
+                        : LONG_INTERVAL_NANOS);
+    }
+
+    private void checkWithin(long delayNanos) {
+        long atNanos = route.nanoTime() + delayNanos;
+        synchronized (this) {
+            if (scheduled && dueNanos - atNanos <= 0) {
+                return;
+            }
+            scheduled = true;
+            dueNanos = atNanos;
+        }
+        try {
+            route.schedule(
+                    () -> {
+                        if (dueNanos == atNanos) {
+                            check();
+                        }
+                    },
+                    delayNanos);
+        } catch (OutOfMemoryError e) {
+            // Let the request continue without deadline enforcement. The next request schedules the check again.
+            synchronized (this) {
+                scheduled = false;
+            }
+        }
+    }
+
+    /**
+     * Stops watching a request after the application's code has returned. Returns false if the watchdog has already
+     * failed the request.
+     */
+    public synchronized boolean exit(Request request) {
+        return running.remove(request);
+    }
+
+    /** Fails the requests whose deadline has passed, or all requests if the route has stopped. */
+    public void check() {
+        List<Request> overdue;
+        boolean reschedule;
+        synchronized (this) {
+            // Clear the flag first, in case a step below throws an OutOfMemoryError.
+            scheduled = false;
+            overdue = running.stream()
+                    .filter(request -> route.hasStopped() || route.nanoTime() - request.deadlineNanos() >= 0)
+                    .toList();
+            overdue.forEach(running::remove);
+            reschedule = !running.isEmpty();
+        }
+        if (reschedule) {
+            checkWithin(CHECK_INTERVAL_NANOS);
+        }
+        overdue.forEach(Request::overran);
+    }
+}

@@ -1,0 +1,373 @@
+package dev.coracle.internal.request;
+
+import dev.coracle.Codec;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.records.CodecSchema;
+import dev.coracle.internal.records.LenientResultDecoder;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends one task to the current leader, and retries until the task's deadline. A try that certainly had no effect is
+ * retried: immediately if the leader has changed, otherwise with backoff. A try with an unknown outcome is retried only
+ * if the task is idempotent.
+ *
+ * <p>An unfinished request is always in exactly one place: in the node, on the network, or parked on its route while it
+ * awaits a retry. It moves on through {@link #done}, {@link #failed} or {@link #wake}. Every failure reaches the caller
+ * through {@link #end}.
+ */
+public final class RetryingRequest<T extends @Nullable Object>
+        implements SessionReply<T>, RequestDeadlineWatchdog.Request {
+    private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+
+    /**
+     * The timeout of a forwarded request is reduced by 1/20, so that the leader's response arrives before the caller's
+     * deadline.
+     */
+    private static final int MARGIN_DIVISOR = 20;
+
+    /**
+     * The maximum number of retries, about 2 s in total, for a command that the leader's check refuses although an
+     * earlier try may have been applied.
+     */
+    private static final int MAX_REFUSALS = 10;
+
+    /** The failure for an error during sending. Preallocated, because the error may be an {@code OutOfMemoryError}. */
+    private static final Failure SEND_FAILED = ReplyCallbacks.failure(
+            Failure.Kind.UNKNOWN, "an error in this process interrupted the sending of the request");
+
+    private final LeaderRoute route;
+    private final long number;
+    private final LeaderTask<T> task;
+    private final long deadlineNanos;
+    private final Reply<? super T> reply;
+
+    /** Whether the request is waiting for a retry. Guarded by {@code this}, as is {@link #ended}. */
+    private boolean parked;
+
+    /**
+     * Whether the caller has been given the outcome. A response may still arrive afterwards if sending threw an
+     * exception.
+     */
+    private boolean ended;
+
+    private long backoffNanos = INITIAL_BACKOFF_NANOS;
+
+    /** The timeout of one try. Unlimited unless {@link LeaderTask#hasTryTimeout}. */
+    private long tryTimeoutNanos;
+
+    private long tryDeadlineNanos;
+    private int refusals;
+    private RequestTraces.@Nullable Started trace;
+    private @Nullable Failure lastFailure;
+
+    /**
+     * The last failure with an unknown outcome. Once this field is set, only a refusal recorded in the log can prove
+     * that the task had no effect.
+     */
+    private @Nullable Failure lastUnknown;
+
+    public RetryingRequest(LeaderRoute route, LeaderTask<T> task, long deadlineNanos, Reply<? super T> reply) {
+        this.route = route;
+        this.number = route.nextAttempt();
+        this.task = task;
+        this.deadlineNanos = deadlineNanos;
+        this.reply = reply;
+        this.tryTimeoutNanos = task.hasTryTimeout() ? route.firstTryNanos() : Long.MAX_VALUE;
+        this.tryDeadlineNanos = deadlineNanos;
+    }
+
+    /** Reports each try to the request's trace, if the request is traced. Must be called before the first try. */
+    public RetryingRequest<T> tracedBy(PendingRequestTracker.Request<?> request) {
+        trace = request.trace;
+        return this;
+    }
+
+    /**
+     * Records in the trace which leader receives the current try. A {@code leader} of 0 means that the leader is
+     * unknown.
+     */
+    public void onLeader(long leader) {
+        if (trace != null) {
+            trace.onLeader(leader);
+        }
+    }
+
+    /** Returns this request's sequence number, which is unique within its route and increases with each new request. */
+    public long number() {
+        return number;
+    }
+
+    /** Starts a try. Does not block. */
+    public void begin() {
+        begin(deadlineNanos - route.nanoTime());
+    }
+
+    /**
+     * Starts a try like {@link #begin()}, but avoids reading the clock because the caller supplies the remaining time.
+     */
+    void begin(long leftNanos) {
+        boolean lastTry = tryTimeoutNanos >= leftNanos;
+        tryDeadlineNanos = lastTry ? deadlineNanos : deadlineNanos - leftNanos + tryTimeoutNanos;
+        if (leftNanos <= 0) {
+            expire();
+        } else if (route.hasStopped()) {
+            failed(route.notRunning());
+        } else {
+            try {
+                if (trace != null && lastFailure != null) {
+                    trace.onRetry(lastFailure);
+                }
+                route.send(this, lastTry ? leftNanos : tryTimeoutNanos);
+            } catch (RuntimeException | Error e) {
+                // Fail the request before rethrowing. This may be a timer or network thread, whose error handler cannot
+                // complete the request.
+                end(SEND_FAILED, false);
+                throw e;
+            }
+        }
+    }
+
+    /**
+     * Returns the timeout to pass to the receiver of a request. It is slightly shorter than {@code leftNanos}, the time
+     * for which the sender waits.
+     */
+    public static long forwardedTimeout(long leftNanos) {
+        return Math.max(1, leftNanos - leftNanos / MARGIN_DIVISOR);
+    }
+
+    public LeaderTask<T> task() {
+        return task;
+    }
+
+    /** Returns the overall deadline, which covers all tries. */
+    @Override
+    public long deadlineNanos() {
+        return deadlineNanos;
+    }
+
+    /** Returns whether an earlier try may have been applied. */
+    public boolean hasUnknownOutcome() {
+        return lastUnknown != null;
+    }
+
+    /** Returns the deadline of the current try. */
+    public long tryDeadlineNanos() {
+        return tryDeadlineNanos;
+    }
+
+    /** Decodes a remote member's response, and completes or retries the request accordingly. */
+    public void onReply(byte[] bytes, long leader) {
+        decode(bytes, leader, null);
+    }
+
+    private void decode(byte[] bytes, long leader, @Nullable CodecSchema written) {
+        TaskCodec.Response<T> response;
+        route.overruns().enter(this);
+        try {
+            response = TaskCodec.read(bytes, task, written);
+        } catch (Throwable e) {
+            // Includes an Error from the codec: nothing else would complete the request.
+            if (route.overruns().exit(this)) {
+                String text =
+                        "the request succeeded, but its result cannot be decoded: " + ApplicationCodeGuard.describe(e);
+                Failure failure = new Failure(Failure.Kind.UNKNOWN, leader, text);
+                if (written == null && LenientResultDecoder.needsShape(e)) {
+                    decodeWithShape(bytes, failure);
+                } else {
+                    end(failure, false);
+                }
+            }
+            return;
+        }
+        if (!route.overruns().exit(this)) {
+            return;
+        }
+        Failure failure = response.failure();
+        if (failure == null) {
+            done(response.result());
+        } else if (response.refusedByLog()) {
+            refusedByLog(failure);
+        } else {
+            failed(failure);
+        }
+    }
+
+    /**
+     * Fetches the schema of the leader's results, and decodes the response again with that schema. The schema is not
+     * cached, because the leader may be redeployed with different types at any time.
+     */
+    private void decodeWithShape(byte[] bytes, Failure otherwise) {
+        Reply<CodecSchema> again =
+                ReplyCallbacks.of(shape -> decode(bytes, otherwise.leader(), shape), failure -> end(otherwise, false));
+        new RetryingRequest<>(route, new FetchResultSchemaTask(Codec.bytes()), deadlineNanos, again).begin();
+    }
+
+    /**
+     * Returns a callback that completes this request, and enforces the deadline until the callback is invoked. This
+     * covers the time in which the result codec runs. An invocation after the deadline is ignored.
+     */
+    public Reply<T> watched() {
+        route.overruns().enter(this);
+        return ReplyCallbacks.<T>of(
+                result -> {
+                    if (route.overruns().exit(this)) {
+                        done(result);
+                    }
+                },
+                failure -> {
+                    if (route.overruns().exit(this)) {
+                        failed(failure);
+                    }
+                });
+    }
+
+    @Override
+    public void overran() {
+        end(ReplyCallbacks.failure(Failure.Kind.TIMED_OUT, "the codec did not decode the result in time"), false);
+    }
+
+    @Override
+    public void done(T result) {
+        if (maybeEnd()) {
+            reply.done(result);
+        }
+    }
+
+    /** Marks the request as ended. Returns true only for the first caller. */
+    private synchronized boolean maybeEnd() {
+        boolean first = !ended;
+        ended = true;
+        return first;
+    }
+
+    private synchronized boolean hasEnded() {
+        return ended;
+    }
+
+    @Override
+    public void refusedByLog(Failure refusal) {
+        end(refusal, true);
+    }
+
+    @Override
+    public void failed(Failure failure) {
+        if (hasEnded() || !mayRetry(failure)) {
+            end(failure, false);
+            return;
+        }
+        if (failure.certainty() == Failure.Certainty.UNKNOWN) {
+            if (task.hasTryTimeout() && lastUnknown != null && lastUnknown.leader() != failure.leader()) {
+                // The leader has changed, so reset the timeout that grew while the previous leader was slow.
+                tryTimeoutNanos = route.firstTryNanos();
+            }
+            lastUnknown = failure;
+            // Double the timeout per try. The leader may just be slow, and frequent retries would slow it further.
+            tryTimeoutNanos = tryTimeoutNanos > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : 2 * tryTimeoutNanos;
+        }
+        lastFailure = failure;
+        long leftNanos = deadlineNanos - route.nanoTime();
+        long delayNanos = Math.min(backoffNanos, Math.max(0, leftNanos));
+        backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
+        // Skip the backoff if the new leader is already known.
+        boolean redirected = failure.kind() == Failure.Kind.NOT_LEADER
+                && failure.leader() != RawNode.NONE
+                && route.knowsLeader(failure.leader())
+                && backoffNanos <= 4 * INITIAL_BACKOFF_NANOS;
+
+        route.park(this, redirected ? 0 : delayNanos);
+    }
+
+    /** Fails the request without retrying, unlike {@link #failed}. */
+    public void giveUp(Failure failure) {
+        end(failure, false);
+    }
+
+    private boolean mayRetry(Failure failure) {
+        return switch (failure.kind()) {
+            case NOT_LEADER, NO_LEADER, TRANSFERRING, CHANGE_PENDING, LOST -> true;
+            // Retry if a remote node has stopped, but not if the local member or client has.
+            case STOPPED -> !route.hasStopped();
+            case UNKNOWN, TIMED_OUT -> task.isIdempotent() && !route.hasStopped();
+            // Retry to resolve an earlier unknown outcome, or if this try merely ran out of time.
+            case OVERLOADED, NO_SPACE -> lastUnknown != null || (task.hasTryTimeout() && hasTryEnded());
+            // Retry a refused command if an earlier try has an unknown outcome: the refusal may be temporary, and only
+            // the log can resolve that outcome. Do not retry queries and calls, which may be refused because they have
+            // harmed a leader.
+            case COMMAND_REFUSED ->
+                lastUnknown != null && !task.isReadOnly() && !task.isRepeatedAsQuery() && ++refusals <= MAX_REFUSALS;
+            case TOO_LARGE, REFUSED_CONFIG, REFUSED_TRANSFER, SNAPSHOT_FAILED -> false;
+            case SESSION_EXPIRED, SESSION_IN_DOUBT, RESULT_GONE -> false;
+        };
+    }
+
+    private boolean hasTryEnded() {
+        return route.nanoTime() - tryDeadlineNanos >= 0;
+    }
+
+    /** Marks the request as waiting for a retry, which allows {@link #wake} or {@link #stop} to claim it. */
+    synchronized void markParked() {
+        parked = true;
+    }
+
+    /** Takes ownership of the parked request. Returns true for exactly one caller each time the request is parked. */
+    private synchronized boolean maybeClaim() {
+        boolean claimed = parked;
+        parked = false;
+        return claimed;
+    }
+
+    /** Retries the request now. Does nothing if the request is no longer waiting for a retry. */
+    void wake() {
+        if (maybeClaim()) {
+            route.unpark(this);
+            begin();
+        }
+    }
+
+    /** Fails the request if it is waiting for a retry. */
+    public void stop(Failure failure) {
+        if (maybeClaim()) {
+            route.unpark(this);
+            end(failure, false);
+        }
+    }
+
+    private void expire() {
+        Failure failure = lastFailure;
+        if (failure == null) {
+            failure = ReplyCallbacks.failure(Failure.Kind.NO_LEADER, "the deadline passed before the request was sent");
+        } else if (failure.kind() == Failure.Kind.NOT_LEADER) {
+            failure = new Failure(
+                    Failure.Kind.NO_LEADER, failure.leader(), "no leader was found in time: " + failure.text());
+        }
+        end(failure, false);
+    }
+
+    /**
+     * Reports the last try's failure to the caller. If an earlier try may have been applied, the outcome is reported as
+     * unknown.
+     */
+    private void end(Failure failure, boolean refusedByLog) {
+        if (!maybeEnd()) {
+            return;
+        }
+        Failure earlier = lastUnknown;
+        boolean refusedQuery = task.isReadOnly() && failure.certainty() == Failure.Certainty.NOT_DONE;
+        if (refusedByLog) {
+            SessionReply.refuse(reply, failure);
+        } else if (earlier == null || refusedQuery || failure.certainty() == Failure.Certainty.UNKNOWN) {
+            reply.failed(failure);
+        } else if (failure.kind() == Failure.Kind.SESSION_EXPIRED) {
+            reply.failed(new Failure(Failure.Kind.SESSION_IN_DOUBT, failure.leader(), failure.text()));
+        } else {
+            String later = failure.text().equals(earlier.text()) ? "" : "; a later try failed: " + failure.text();
+            reply.failed(new Failure(earlier.kind(), earlier.leader(), earlier.text() + later));
+        }
+    }
+}

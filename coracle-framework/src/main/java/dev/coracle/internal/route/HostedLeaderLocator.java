@@ -1,0 +1,244 @@
+package dev.coracle.internal.route;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.request.ParkedRequests;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.node.Failure;
+import dev.coracle.raft.RawNode;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the host that receives a hosted group's requests. This is the last known leader if it is reachable, and
+ * otherwise another replica, which relays the request and reports the leader. Subclasses supply the locations of the
+ * replicas. Thread-safe.
+ */
+public abstract class HostedLeaderLocator implements LeaderLocator {
+    /**
+     * How long relaying is disabled after a host has gone down. During this time a replica might still forward to that
+     * host as the leader, and the request would end with an unknown outcome. Afterwards relaying is allowed, because
+     * the host may be unreachable only from this sender.
+     */
+    private static final long RELAY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
+
+    /** How long queries may be relayed to a host after a replica has reported that host as the leader. */
+    private static final long VOUCHED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private record Vouched(long host, long sinceNanos) {}
+
+    protected final ParkedRequests parked;
+
+    /** The reason why the last try or lookup found no leader. */
+    protected volatile String noLeaderReason = "none answers";
+
+    private final String group;
+    private final SenderContext sender;
+    private final Map<Long, TargetMember> targets = new ConcurrentHashMap<>();
+
+    /**
+     * The ID of the leader's host, or 0 if unknown. This is only a hint, and any thread that learns of a new leader
+     * overwrites it.
+     */
+    private volatile long leaderHost;
+
+    /**
+     * The last host that could not serve this group. While no leader is known, requests go to the next host after this
+     * one.
+     */
+    private volatile long avoidedHost;
+
+    /** The leader that a replica most recently reported in a NOT_LEADER response, and the time of that response. */
+    private volatile Vouched vouched = new Vouched(0, 0);
+
+    /**
+     * The most recent {@link MonitoredPeer#heard} future on which a wake-up of the parked requests was registered. Prevents
+     * duplicate registrations.
+     */
+    private volatile @Nullable Object awaited;
+
+    protected HostedLeaderLocator(String group, SenderContext sender, ParkedRequests parked) {
+        this.group = group;
+        this.sender = sender;
+        this.parked = parked;
+    }
+
+    /** Returns the peer for a host, or null if the host is unknown or cannot serve the group. */
+    protected abstract @Nullable MonitoredPeer peer(long host);
+
+    /** Requests the group's current replicas and leader, if there is a host to ask. */
+    protected abstract void lookUp();
+
+    /** Returns an error message that explains a failed call to a replica. */
+    protected abstract String explain(Throwable error, MonitoredPeer peer);
+
+    protected Caller caller(MonitoredPeer peer) {
+        return peer.root().caller;
+    }
+
+    /** Returns the ID of the leader's host, or 0 if unknown. */
+    public long leader() {
+        return leaderHost;
+    }
+
+    protected final void onLeader(long host) {
+        // Write only on a change, to avoid cache-line invalidation.
+        if (leaderHost != host) {
+            leaderHost = host;
+        }
+    }
+
+    @Override
+    public final boolean knowsLeader(long memberId) {
+        long host = ReplicaRow.hostOf(memberId);
+        MonitoredPeer peer = host == leader() ? peer(host) : null;
+        return peer != null && !peer.isDown();
+    }
+
+    /**
+     * Parks a request for a later retry and starts a lookup. The request is retried early if the lookup returns new
+     * information.
+     */
+    protected final void park(RetryingRequest<?> attempt, String reason) {
+        attempt.failed(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, describe(reason)));
+        lookUp();
+    }
+
+    protected final String describe(String text) {
+        return "group \"" + group + "\": " + text;
+    }
+
+    /** Implements {@link #locate} for a group whose replicas are known. */
+    protected final @Nullable RequestDestination choose(RetryingRequest<?> attempt, long nowNanos, GroupRow row) {
+        long leader = leader();
+        long host = isUp(leader, nowNanos) ? leader : otherHost(row.replicas(), nowNanos);
+        MonitoredPeer peer = peer(host);
+        if (peer == null) {
+            park(attempt, "none of its hosts can be reached: " + noLeaderReason);
+            return null;
+        }
+        CompletableFuture<?> heard = peer.heard();
+        if (!heard.isDone() && !attempt.task().isIdempotent() && !peer.isLocal()) {
+            // Hold back a non-idempotent request until the host has responded once. If the host were unresponsive, the
+            // request could not safely be resent elsewhere.
+            park(attempt, peer.address + " has not answered yet");
+            Object sign = heard;
+            if (!sign.equals(awaited)) {
+                awaited = heard;
+                var unused = heard.thenRun(parked::wakeAll);
+            }
+            return null;
+        }
+        // Send queries directly where possible. Only the replica that runs a query knows whether the query hangs, and a
+        // relay would hide that replica. Relay a query only if another replica has just confirmed a leader that this
+        // sender cannot reach.
+        boolean direct = attempt.task().isRepeatedAsQuery() && (host == leader || !isVouched(leader, nowNanos));
+        return toHost(host, peer, row, !direct && mayRelay(row.replicas(), nowNanos));
+    }
+
+    protected final RequestDestination toHost(long host, MonitoredPeer peer, GroupRow row, boolean relays) {
+        TargetMember target = targets.get(host);
+        if (target == null || !target.peer.equals(peer) || target.clusterId != row.clusterId()) {
+            target = new TargetMember(sender, peer, caller(peer), row.clusterId());
+            targets.put(host, target);
+        }
+        long leader = leader();
+        return new ToHost(this, target, host, relays && leader != 0 ? leader : host, relays);
+    }
+
+    private boolean isVouched(long leader, long nowNanos) {
+        Vouched last = vouched;
+        return leader != 0 && last.host == leader && nowNanos - last.sinceNanos < VOUCHED_NANOS;
+    }
+
+    private boolean isUp(long host, long nowNanos) {
+        MonitoredPeer peer = peer(host);
+        return peer != null && peer.isUp(nowNanos);
+    }
+
+    /** Returns the next reachable host that has a replica, or 0 if all such hosts are down. */
+    private long otherHost(List<ReplicaRow> replicas, long nowNanos) {
+        long avoided = avoidedHost;
+        long first = 0;
+        for (ReplicaRow replica : replicas) {
+            if (isUp(replica.host(), nowNanos)) {
+                if (replica.host() > avoided) {
+                    return replica.host();
+                }
+                first = first == 0 ? replica.host() : first;
+            }
+        }
+        return first;
+    }
+
+    private boolean mayRelay(List<ReplicaRow> replicas, long nowNanos) {
+        for (ReplicaRow replica : replicas) {
+            MonitoredPeer peer = peer(replica.host());
+            if (peer != null && peer.wentDownWithin(RELAY_DELAY_NANOS, nowNanos)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private record ToHost(HostedLeaderLocator group, TargetMember target, long host, long leader, boolean relays)
+            implements RequestDestination {
+        @Override
+        public long leaderOf(long memberId) {
+            return ReplicaRow.hostOf(memberId);
+        }
+
+        @Override
+        public boolean isCurrent() {
+            return group.leader() == leader && !target.peer.isDown();
+        }
+
+        @Override
+        public boolean isReplaced() {
+            long known = group.leader();
+            return known != leader && group.knowsLeader(known);
+        }
+
+        @Override
+        public boolean leads(MemberList reply) {
+            return ReplicaRow.hostOf(reply.leader()) == host;
+        }
+
+        @Override
+        public void onOverdue() {
+            group.lookUp();
+        }
+
+        @Override
+        public void onSuccess(long relayedTo) {
+            group.onLeader(relayedTo == RawNode.NONE ? host : ReplicaRow.hostOf(relayedTo));
+        }
+
+        @Override
+        public void onRefusal(Failure failure) {
+            group.noLeaderReason = failure.text();
+            group.avoidedHost = host;
+            if (failure.kind() == Failure.Kind.NOT_LEADER) {
+                long named = ReplicaRow.hostOf(failure.leader());
+                group.vouched = new Vouched(named, group.sender.clock().nanoTime());
+                group.onLeader(named);
+            } else if (group.leaderHost == host) {
+                group.onLeader(0);
+            }
+            group.lookUp();
+        }
+
+        @Override
+        public Failure failureOf(Throwable error) {
+            return new Failure(RpcCalls.leaderFailure(error, host).kind(), host, group.explain(error, target.peer));
+        }
+    }
+}

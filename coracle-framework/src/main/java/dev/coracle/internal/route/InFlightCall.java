@@ -1,0 +1,320 @@
+package dev.coracle.internal.route;
+
+import dev.coracle.internal.command.QueryTask;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.LeaderTaskSender;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.route.UnansweredCallPolicy.Contact;
+import dev.coracle.internal.route.UnansweredCallPolicy.Request;
+import dev.coracle.internal.route.UnansweredCallPolicy.Verdict;
+import dev.coracle.node.Failure;
+import dev.coracle.raft.RawNode;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One try of a request: a single call to one member. The call gets all of the request's remaining time, and is
+ * abandoned earlier only if {@link UnansweredCallPolicy} says so. A shorter timeout could expire on a busy leader, which would
+ * report an overload, and overloads are not retried.
+ */
+final class InFlightCall extends PendingCalls.Call {
+    /**
+     * How long a member's report of a slow query stays relevant. If an identical query is sent within this time, the
+     * member may still be running the slow one.
+     */
+    private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /**
+     * The member that failed without responding to a query: either a leader, identified by its ID, or a relay,
+     * identified by its address.
+     */
+    record Suspect(long leader, String relay) {
+        static Suspect leader(long leader) {
+            return new Suspect(leader, "");
+        }
+    }
+
+    private final RemoteRoute route;
+    private final RetryingRequest<?> attempt;
+    private final RequestDestination destination;
+    private final TargetMember target;
+    private final long sentNanos;
+
+    /** How long the peer may be unresponsive before this try times out. */
+    private final long tryNanos;
+
+    /** The future of the network call, or null until the request has been handed to the transport. */
+    private volatile @Nullable CompletableFuture<byte[]> sent;
+
+    /**
+     * Whether the try has been abandoned. The abandoning thread sets this flag and then reads {@link #sent}, and the
+     * sending thread does the reverse, so at least one of them cancels the call.
+     */
+    private volatile boolean abandoned;
+
+    InFlightCall(
+            RemoteRoute route,
+            RetryingRequest<?> attempt,
+            RequestDestination destination,
+            long sentNanos,
+            long tryNanos) {
+        super(route.sender.codecs());
+        this.route = route;
+        this.attempt = attempt;
+        this.destination = destination;
+        this.sentNanos = sentNanos;
+        this.tryNanos = tryNanos;
+        target = destination.target();
+    }
+
+    long number() {
+        return attempt.number();
+    }
+
+    void send() {
+        MonitoredPeer peer = target.peer;
+        peer.pending.add(this);
+        var unused = peer.isUp(sentNanos);
+        if (route.hasStopped()) {
+            if (maybeEnd()) {
+                attempt.failed(route.notRunning());
+            }
+            return;
+        }
+        LeaderTask<?> task = attempt.task();
+        long leftNanos = attempt.deadlineNanos() - sentNanos;
+        // If relaying is off, a deposed leader of any version responds with NOT_LEADER immediately.
+        boolean relays = destination.relays();
+        attempt.onLeader(destination.leader());
+        CompletableFuture<byte[]> call = target.equals(peer.root())
+                ? LeaderTaskSender.send(target.caller, target.clusterId, peer.address, task, relays, leftNanos)
+                : LeaderTaskSender.sendToHost(target.caller, target.clusterId, peer.address, task, relays, leftNanos);
+        sent = call;
+        if (abandoned) {
+            call.cancel(false);
+        }
+        expect(call);
+    }
+
+    /** Removes this call from the pending set. Returns true for exactly one caller, which must report the outcome. */
+    private boolean maybeEnd() {
+        boolean first = target.peer.pending.remove(this);
+        if (first) {
+            route.limit.calls().release(RemoteRoute.Limit.CALL_UNITS);
+        }
+        return first;
+    }
+
+    // ---- responses and errors
+
+    @Override
+    protected void onReply(byte[] bytes) {
+        target.peer.onReply();
+        if (!maybeEnd()) {
+            return;
+        }
+        boolean slow = isSlow();
+        TaskCodec.Relayed wrapper = TaskCodec.Relayed.decode(bytes);
+        byte[] reply = wrapper == null ? bytes : wrapper.reply();
+        Failure failure = TaskCodec.failureIn(reply);
+        if (slow
+                && failure != null
+                && (failure.kind() == Failure.Kind.TIMED_OUT || failure.kind() == Failure.Kind.OVERLOADED)) {
+            // Do not retry a slow query that timed out, because it would keep the next leader busy too.
+            attempt.giveUp(failure);
+            return;
+        } else if (slow) {
+            target.report = null;
+        }
+        if (failure == null) {
+            if (wrapper != null) {
+                attempt.onLeader(wrapper.leader());
+            }
+            destination.onSuccess(wrapper == null ? RawNode.NONE : wrapper.leader());
+        } else if (destination.relays() && failure.kind() == Failure.Kind.UNKNOWN) {
+            // The relay's own call to the leader failed. Suspect the leader that the relay reports, which may be newer
+            // than the one known here.
+            onFailure(failure, Suspect.leader(destination.leaderOf(failure.leader())));
+            return;
+        } else {
+            learnFrom(failure);
+        }
+        route.results.decode(attempt, reply, destination.leader());
+    }
+
+    @Override
+    protected void onError(Throwable error) {
+        if (maybeEnd()) {
+            target.peer.onFailedCall(error);
+            onFailure(destination.failureOf(error), suspect(Contact.BROKEN));
+        }
+    }
+
+    private void onFailure(Failure failure, Suspect suspect) {
+        learnFrom(failure);
+        if (failure.kind() == Failure.Kind.UNKNOWN) {
+            Request request = request();
+            follow(decide(request, Contact.BROKEN, suspect), request, Contact.BROKEN, suspect, failure);
+        } else {
+            attempt.failed(failure);
+        }
+    }
+
+    private void learnFrom(Failure failure) {
+        LeaderTask<?> task = attempt.task();
+        if (failure.certainty() == Failure.Certainty.UNKNOWN && task.isIdempotent() && !task.isReadOnly()) {
+            route.unknownIn.put(attempt, target.peer.clusterId);
+        }
+        switch (failure.kind()) {
+            case NOT_LEADER, NO_LEADER, STOPPED -> destination.onRefusal(failure);
+            default -> {}
+        }
+    }
+
+    // ---- calls without a response
+
+    /**
+     * Returns whether the response is late enough to check on. A long poll is not overdue while its destination is
+     * still the current, reachable leader.
+     */
+    boolean isOverdue(long nowNanos) {
+        return isExpired(nowNanos)
+                || (nowNanos - sentNanos >= MonitoredPeer.TICK_NANOS
+                        && !(attempt.task().mayWait() && destination.isCurrent()));
+    }
+
+    /**
+     * Returns whether a call to the local process has passed its deadline. Remote calls are left to the transport,
+     * which enforces their deadlines and knows whether they were sent.
+     */
+    private boolean isExpired(long nowNanos) {
+        return target.peer.isLocal() && nowNanos - attempt.deadlineNanos() >= 0;
+    }
+
+    /**
+     * Decides whether to keep waiting for the response, retry, or fail. Called by the timer on every tick while the
+     * response is overdue.
+     */
+    void check(long nowNanos) {
+        if (isExpired(nowNanos)) {
+            abandon(Failure.Kind.TIMED_OUT, "the state machine did not answer in time", attempt::failed);
+            return;
+        }
+        if (attempt.task().isRepeatedAsQuery() && !destination.relays()) {
+            target.ask();
+        }
+        if (nowNanos - sentNanos < MonitoredPeer.PING_TICKS * MonitoredPeer.TICK_NANOS) {
+            return;
+        }
+        destination.onOverdue();
+        Request request = request();
+        Contact contact = contact();
+        Suspect suspect = suspect(contact);
+        Verdict verdict = decide(request, contact, suspect);
+        if (verdict != Verdict.WAIT) {
+            abandon(
+                    Failure.Kind.TIMED_OUT,
+                    where() + ": no answer in time",
+                    failure -> follow(verdict, request, contact, suspect, failure));
+        }
+    }
+
+    private Request request() {
+        if (attempt.task().isRepeatedAsQuery()) {
+            return isSlow() ? Request.SLOW_QUERY : Request.QUERY;
+        }
+        return attempt.task().isIdempotent() ? Request.IDEMPOTENT : Request.ONCE;
+    }
+
+    /**
+     * Returns whether the member has recently reported this query as slow. A query that crashes its process immediately
+     * is never reported.
+     */
+    private boolean isSlow() {
+        TargetMember.Report report = target.report;
+        return report != null
+                && report.list().slowQuery() != 0
+                && sentNanos - report.askedNanos() < RECENT_NANOS
+                && attempt.task().isSlowAt(report.list());
+    }
+
+    private Contact contact() {
+        long silentNanos = target.peer.silentNanos();
+        TargetMember.Report report = target.report;
+        if (silentNanos > 0) {
+            return silentNanos >= tryNanos ? Contact.LONG_SILENT : Contact.SILENT;
+        } else if (destination.relays()) {
+            return Contact.RELAYS;
+        } else if (report == null || report.askedNanos() - sentNanos <= 0) {
+            return Contact.LEADS;
+        } else if (destination.leads(report.list())) {
+            return report.list().reportsQueries() ? Contact.LEADS : Contact.DEPOSED;
+        }
+        if (destination.isCurrent()) {
+            destination.onRefusal(
+                    new Failure(Failure.Kind.NOT_LEADER, report.list().leader(), where() + ": it no longer leads"));
+        }
+        return Contact.DEPOSED;
+    }
+
+    /**
+     * Returns the member to blame for a lost query. A failed relay is blamed itself, because it may have been elected
+     * in the meantime and run the query.
+     */
+    private Suspect suspect(Contact contact) {
+        return destination.relays() && contact != Contact.RELAYS
+                ? new Suspect(RawNode.NONE, target.peer.address)
+                : Suspect.leader(destination.leader());
+    }
+
+    private Verdict decide(Request request, Contact contact, Suspect suspect) {
+        boolean mayBeLost = route.sender.repeatsLostQueries()
+                && route.lostAt.getOrDefault(attempt, suspect).equals(suspect);
+        return UnansweredCallPolicy.decide(request, contact, destination.isReplaced(), mayBeLost);
+    }
+
+    private void follow(Verdict verdict, Request request, Contact contact, Suspect suspect, Failure failure) {
+        if (verdict == Verdict.REPEAT) {
+            if (request == Request.QUERY && contact != Contact.DEPOSED) {
+                route.lostAt.put(attempt, suspect);
+            }
+            attempt.failed(failure);
+        } else if (request == Request.SLOW_QUERY && attempt.task().isReadOnly()) {
+            attempt.giveUp(QueryTask.notRepeated("was keeping " + where() + " busy when that member failed"));
+        } else if (request == Request.QUERY) {
+            String what = attempt.task().isReadOnly() ? "query" : "call";
+            String reason = route.sender.repeatsLostQueries()
+                    ? "two leaders have failed while they had the " + what + ", which may be the cause"
+                    : "the leader has failed while it had the " + what + ", and repeatLostQueries is off";
+            attempt.giveUp(new Failure(failure.kind(), failure.leader(), reason + ": " + failure.text()));
+        } else {
+            attempt.giveUp(failure);
+        }
+    }
+
+    private String where() {
+        return target.peer.isLocal() ? "this process" : target.peer.address;
+    }
+
+    /** Abandons the call with an unknown outcome because the sender has stopped. */
+    void close() {
+        abandon(Failure.Kind.UNKNOWN, route.notRunning().text() + " before the reply arrived", attempt::failed);
+    }
+
+    private void abandon(Failure.Kind kind, String text, Consumer<Failure> report) {
+        if (!maybeEnd()) {
+            return;
+        }
+        abandoned = true;
+        CompletableFuture<byte[]> call = sent;
+        if (call != null) {
+            call.cancel(false);
+        }
+        Failure failure = new Failure(kind, destination.leader(), text);
+        learnFrom(failure);
+        report.accept(failure);
+    }
+}

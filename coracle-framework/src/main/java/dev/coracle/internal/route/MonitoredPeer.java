@@ -1,0 +1,286 @@
+package dev.coracle.internal.route;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.StaggeredCalls;
+import dev.coracle.transport.grpc.CallException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Monitors a process to which requests are sent, on behalf of all of that process's groups. While the peer is in use,
+ * the sender's timer checks its pending calls, and pings the peer if none gets a response. No group sends requests to a
+ * peer that is marked as down.
+ */
+public final class MonitoredPeer {
+    public static final long TICK_NANOS = StaggeredCalls.STEP_NANOS;
+
+    /**
+     * The number of ticks without a response after which the peer is pinged. After twice as many ticks it is marked as
+     * down.
+     */
+    static final int PING_TICKS = 2;
+
+    /** The number of ticks without a request (30 s) after which the peer is no longer monitored. */
+    private static final int IDLE_TICKS = 150;
+
+    /** The number of ticks (10 s) between pings of a responsive peer. These pings refresh the list of members. */
+    public static final int REFRESH_TICKS = 50;
+
+    /**
+     * The time without a tick after which the next request restarts monitoring. Each tick schedules the next one, so an
+     * {@code OutOfMemoryError} can stop the ticks.
+     */
+    private static final long UNWATCHED_NANOS = 10 * TICK_NANOS;
+
+    public final String address;
+
+    /**
+     * The ID of the peer's cluster, or 0 for the sender's own cluster. For a host, this is the cluster ID of its root
+     * group.
+     */
+    final long clusterId;
+
+    /** The member in the peer's process to which pings are sent. */
+    private final TargetMember root;
+
+    /** The calls that await a response from this peer. The thread that removes a call must report its outcome. */
+    final PendingCalls<InFlightCall> pending = new PendingCalls<>();
+
+    private final MonitoredPeerRegistry peers;
+    private final SenderContext sender;
+    private final Consumer<MemberList> onPing;
+
+    /**
+     * A token that identifies the current sequence of ticks, or null while the peer is not monitored. Written while
+     * holding {@code this}, and read after a call is added to the pending set.
+     */
+    private volatile @Nullable Object chain;
+
+    /** Completes when the peer first responds after monitoring has started. */
+    private volatile CompletableFuture<Boolean> heard = new CompletableFuture<>();
+
+    private volatile long lastTickNanos;
+    private volatile boolean usedSinceTick;
+    private volatile boolean repliedSinceTick;
+    private volatile boolean retired;
+
+    /** The time at which the peer was marked as down. Written before {@link #down}. */
+    private volatile long downSinceNanos;
+
+    private volatile boolean down;
+
+    // The following fields are accessed only by the timer thread.
+    private long ticks;
+    private int idleTicks;
+    private int silentTicks;
+    private long lastReplyTick;
+    private boolean hasOverdueTries;
+
+    /**
+     * Creates a peer.
+     *
+     * @param address the peer's address, or empty for the local process, which is never pinged or marked as down
+     */
+    MonitoredPeer(
+            MonitoredPeerRegistry peers, long clusterId, String address, Caller caller, Consumer<MemberList> onPing) {
+        this.peers = peers;
+        this.clusterId = clusterId;
+        this.address = address;
+        this.onPing = onPing;
+        sender = peers.sender;
+        root = new TargetMember(sender, this, caller, clusterId);
+    }
+
+    /**
+     * Returns the process's main member: the only member of a standalone process, or a host's member of the root group.
+     */
+    public TargetMember root() {
+        return root;
+    }
+
+    public boolean isLocal() {
+        return address.isEmpty();
+    }
+
+    /** Returns whether requests may be sent to this peer. Calling this method also starts or prolongs monitoring. */
+    public boolean isUp(long nowNanos) {
+        // Write only on a change, to avoid cache-line invalidation in the sending threads.
+        if (!usedSinceTick) {
+            usedSinceTick = true;
+        }
+        if (!isWatched(nowNanos)) {
+            watch(nowNanos);
+        }
+        return !down;
+    }
+
+    public boolean isDown() {
+        return down;
+    }
+
+    boolean wentDownWithin(long nanos, long nowNanos) {
+        return down && nowNanos - downSinceNanos < nanos;
+    }
+
+    public CompletableFuture<?> heard() {
+        return heard;
+    }
+
+    /** Stops monitoring this peer as soon as no call is pending. */
+    public void retire() {
+        retired = true;
+    }
+
+    public boolean isRetired() {
+        return retired;
+    }
+
+    // ---- liveness
+
+    void onReply() {
+        if (!repliedSinceTick) {
+            repliedSinceTick = true;
+        }
+    }
+
+    /**
+     * Marks the peer as down if a call failed to connect or a certificate was rejected. Other errors may be specific to
+     * the call, and say nothing about the peer.
+     */
+    void onFailedCall(Throwable error) {
+        if (RpcCalls.isUntrusted(error) || RpcCalls.foundNoConnection(error)) {
+            repliedSinceTick = false;
+            markDown();
+        }
+    }
+
+    void onAnswer(TargetMember asked, MemberList list) {
+        markAlive();
+        if (asked.equals(root)) {
+            onPing.accept(list);
+        }
+    }
+
+    void onError(Throwable error) {
+        // An OVERLOADED error shows that the peer is alive, unless calls are overdue: then it may come from the
+        // sender's own limit.
+        if (!hasOverdueTries && RpcCalls.is(CallException.Kind.OVERLOADED, error)) {
+            markAlive();
+        }
+        onFailedCall(error);
+    }
+
+    /** Marks the peer as responsive. Must be called on the timer thread. */
+    public void markAlive() {
+        silentTicks = 0;
+        down = false;
+        heard.complete(true);
+    }
+
+    private void markDown() {
+        if (!down) {
+            downSinceNanos = sender.clock().nanoTime();
+            down = true;
+        }
+    }
+
+    /**
+     * Returns how long the peer has been unresponsive, or 0 if that is not yet long enough to count as down. Must be
+     * called on the timer thread.
+     */
+    long silentNanos() {
+        return silentTicks < 2 * PING_TICKS ? 0 : silentTicks * TICK_NANOS;
+    }
+
+    /**
+     * Returns whether the peer has stopped responding to requests, even if it still responds to pings. Must be called
+     * on the timer thread.
+     */
+    public boolean isStalled() {
+        return ticks - lastReplyTick >= PING_TICKS;
+    }
+
+    // ---- ticks
+
+    private boolean isWatched(long nowNanos) {
+        return chain != null && nowNanos - lastTickNanos <= UNWATCHED_NANOS;
+    }
+
+    private void watch(long nowNanos) {
+        Object next = new Object();
+        synchronized (this) {
+            if (isWatched(nowNanos)) {
+                return;
+            }
+            if (heard.isDone()) {
+                heard = new CompletableFuture<>();
+            }
+            peers.onWatched(this, true);
+            lastTickNanos = nowNanos;
+            chain = next;
+        }
+        sender.timer().schedule(() -> tick(next), 0);
+    }
+
+    private void tick(Object own) {
+        if (sender.hasStopped().getAsBoolean()) {
+            close();
+            return;
+        }
+        long nowNanos = sender.clock().nanoTime();
+        idleTicks = usedSinceTick || !pending.isEmpty() ? 0 : idleTicks + 1;
+        usedSinceTick = false;
+        if (!own.equals(chain) || ((retired || idleTicks >= IDLE_TICKS) && maybeUnwatch(own))) {
+            return;
+        }
+        lastTickNanos = nowNanos;
+        sender.timer().schedule(() -> tick(own), TICK_NANOS);
+        ticks++;
+        if (repliedSinceTick || isLocal()) {
+            repliedSinceTick = false;
+            lastReplyTick = ticks;
+            markAlive();
+        } else if (++silentTicks >= 2 * PING_TICKS) {
+            markDown();
+        }
+        if (!isLocal() && (down || !heard.isDone() || silentTicks >= PING_TICKS || ticks % REFRESH_TICKS == 0)) {
+            root.ask();
+        }
+        List<InFlightCall> overdue = oldestFirst(call -> call.isOverdue(nowNanos));
+        hasOverdueTries = !overdue.isEmpty();
+        overdue.forEach(call -> call.check(nowNanos));
+    }
+
+    private synchronized boolean maybeUnwatch(Object own) {
+        // Clear the token before checking for pending calls, so that a concurrently added call is never left
+        // unmonitored.
+        chain = null;
+        if (!pending.isEmpty()) {
+            chain = own;
+            return false;
+        }
+        peers.onWatched(this, false);
+        // Reset the state: an unmonitored peer may have recovered, so the next request is allowed to try it.
+        silentTicks = 0;
+        down = false;
+        return true;
+    }
+
+    /** Fails all pending calls because the sender has stopped. May be called from any thread. */
+    void close() {
+        oldestFirst(call -> true).forEach(InFlightCall::close);
+    }
+
+    private List<InFlightCall> oldestFirst(Predicate<InFlightCall> wanted) {
+        return pending.stream()
+                .filter(wanted)
+                .sorted(Comparator.comparingLong(InFlightCall::number))
+                .toList();
+    }
+}

@@ -1,0 +1,49 @@
+package dev.coracle.internal.route;
+
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.node.Failure;
+
+/**
+ * The member to which a {@link LeaderLocator} has directed one try of a request. Through this interface the try learns about
+ * leader changes, and reports its outcome back to the locator. Thread-safe.
+ */
+public interface RequestDestination {
+    TargetMember target();
+
+    /** Returns the ID of the member or host that is expected to perform the request. */
+    long leader();
+
+    /** Converts a member ID to the kind of ID that {@link #leader} returns, which is a host ID for hosted groups. */
+    default long leaderOf(long memberId) {
+        return memberId;
+    }
+
+    /** Returns whether the target may forward the request to the leader. */
+    boolean relays();
+
+    /** Returns whether the locator would still send new requests to this destination. */
+    boolean isCurrent();
+
+    /** Returns whether the locator now knows a different leader. */
+    boolean isReplaced();
+
+    /** Returns whether the target reports itself as the leader in the given response. */
+    boolean leads(MemberList reply);
+
+    /** Called by the timer on every tick while the response to a try is overdue. */
+    default void onOverdue() {}
+
+    /**
+     * Called when a try has succeeded. {@code relayedTo} is the member that performed the request, or 0 if the target
+     * performed it itself.
+     */
+    default void onSuccess(long relayedTo) {}
+
+    /** Called when the target is not the leader, has stopped, or is unreachable. */
+    default void onRefusal(Failure failure) {}
+
+    default Failure failureOf(Throwable error) {
+        return RpcCalls.leaderFailure(error, leader());
+    }
+}

@@ -1,0 +1,68 @@
+package dev.coracle.internal.route;
+
+/**
+ * Decides whether a call without a response should keep waiting, be retried, or fail. A call that is merely slow keeps
+ * waiting, because a retry would add load. Queries are retried sparingly, because a query that hangs or crashes one
+ * leader would do the same to the next.
+ */
+final class UnansweredCallPolicy {
+    enum Request {
+        /** A request that must not be applied twice. */
+        ONCE,
+        /** A request that is safe to send twice, such as a command in a session. */
+        IDEMPOTENT,
+        QUERY,
+        /** A query that the receiving member has reported as keeping its state machine busy. */
+        SLOW_QUERY
+    }
+
+    /** The known state of the member to which the call was sent. */
+    enum Contact {
+        /** The member responds to pings and may still start the query. */
+        LEADS,
+        /**
+         * The member responds to pings, but either is no longer the leader and starts no more queries, or runs a
+         * version too old to report slow queries.
+         */
+        DEPOSED,
+        /** The member responds to pings, but only relays the call, so the state of the leader is unknown. */
+        RELAYS,
+        SILENT,
+        /** The member has been unresponsive for the whole timeout of a try. */
+        LONG_SILENT,
+        /** The call failed because the connection to the member, or from the member to the leader, broke. */
+        BROKEN
+    }
+
+    enum Verdict {
+        WAIT,
+        REPEAT,
+        GIVE_UP
+    }
+
+    private UnansweredCallPolicy() {}
+
+    /**
+     * Decides what to do with a call that has no response.
+     *
+     * @param replaced whether a different leader is now known
+     * @param mayBeLost whether a query may be retried if this leader failed while processing it
+     */
+    static Verdict decide(Request request, Contact contact, boolean replaced, boolean mayBeLost) {
+        boolean broken = contact == Contact.BROKEN;
+        boolean silent = contact == Contact.SILENT || contact == Contact.LONG_SILENT;
+        boolean due = broken || replaced || contact == Contact.LONG_SILENT;
+        return switch (request) {
+            case ONCE -> broken ? Verdict.GIVE_UP : Verdict.WAIT;
+            case IDEMPOTENT -> due ? Verdict.REPEAT : Verdict.WAIT;
+            case QUERY -> {
+                if (!due || contact == Contact.LEADS) {
+                    yield Verdict.WAIT;
+                }
+                yield contact == Contact.DEPOSED || mayBeLost ? Verdict.REPEAT : Verdict.GIVE_UP;
+            }
+            // Keep waiting while the member is responsive: it refuses the query itself if the query hangs.
+            case SLOW_QUERY -> broken || (replaced && silent) ? Verdict.GIVE_UP : Verdict.WAIT;
+        };
+    }
+}

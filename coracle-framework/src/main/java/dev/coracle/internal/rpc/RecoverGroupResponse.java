@@ -1,0 +1,49 @@
+package dev.coracle.internal.rpc;
+
+import dev.coracle.GroupRecovery;
+import dev.coracle.effects.LastEvent;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.state.LastEventReader;
+import dev.coracle.raft.EntryId;
+import java.util.Optional;
+
+/**
+ * The response to {@link CallKind#RECOVER_GROUP}. Hosts of release 4d560711 send only the plan.
+ *
+ * @param lastTerm the term of the surviving replica's last entry
+ * @param source the source ID of the surviving replica's events, or 0
+ * @param commit the commit index that the surviving replica knows
+ */
+public record RecoverGroupResponse(GroupRecovery plan, long lastTerm, long source, long commit) {
+    public Optional<LastEvent> lastEvent() {
+        return source == 0
+                ? Optional.empty()
+                : Optional.of(LastEventReader.lastEvent(
+                        source, plan.group(), new EntryId(lastTerm, plan.lastIndex()), commit));
+    }
+
+    public byte[] encode() {
+        return new ByteWriter()
+                .text(plan.group())
+                .int64(plan.survivor())
+                .int64(plan.lastIndex())
+                .ids(plan.lost())
+                .ids(plan.silent())
+                .int64(lastTerm)
+                .int64(source)
+                .int64(commit)
+                .toByteArray();
+    }
+
+    /** Decodes a response. Trailing bytes are ignored, so that later versions can add fields. */
+    public static RecoverGroupResponse decode(byte[] bytes) throws MalformedException {
+        ByteReader in = new ByteReader(bytes);
+        GroupRecovery plan = new GroupRecovery(
+                in.text("group"), in.int64("survivor"), in.int64("lastIndex"), in.ids("lost"), in.ids("silent"));
+        return in.hasMore()
+                ? new RecoverGroupResponse(plan, in.int64("lastTerm"), in.int64("source"), in.int64("commit"))
+                : new RecoverGroupResponse(plan, 0, 0, 0);
+    }
+}

@@ -1,0 +1,194 @@
+package dev.coracle.internal.settings;
+
+import dev.coracle.Codec;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+
+/**
+ * A version, which describes either the formats that a member can read, or the formats that a command requires every
+ * member to read.
+ *
+ * <p>Release 86047c16 has no separate flag for disk-based state machines. It encodes "level 3, on disk" as 4, and would
+ * interpret every higher number as on disk too. Level 4 is therefore skipped, and this class has two encodings. A
+ * <em>statement</em> is a member's report of its own version, which that release may read at any time. A
+ * <em>requirement</em> is the cluster's minimum version, which from level 5 on is stored only after that release has
+ * left the cluster.
+ *
+ * @param level Coracle's format version, which increases with each release that adds a format; never 4
+ * @param onDisk whether the state machine is disk-based, and can therefore read checkpoints
+ * @param application the application's version, or 0 if it sets none
+ */
+public record CompatibilityVersion(int level, boolean onDisk, int application) {
+    public static final CompatibilityVersion NONE = new CompatibilityVersion(0, 0);
+
+    /** The format level of release 7b47f5f, which does not report its status. */
+    public static final int FIRST_LEVEL = 1;
+
+    /** The format level of release 50d68251. */
+    public static final int SECOND_LEVEL = 2;
+
+    /**
+     * The first format level whose members report their version, and therefore the lowest level that a cluster can
+     * require.
+     */
+    public static final int STATED_LEVEL = 3;
+
+    /** The first format level whose encoding has a separate flag for disk-based state machines. */
+    public static final int FLAGGED_LEVEL = 5;
+
+    /** The format level of this release. */
+    public static final int LEVEL = 9;
+
+    /** The number that means "level 3 with a disk-based state machine" in encodings that have no separate flag. */
+    public static final int STATED_ON_DISK = 4;
+
+    /** The minimum version for checkpoints. */
+    public static final CompatibilityVersion CHECKPOINTS = new CompatibilityVersion(STATED_LEVEL, true, 0);
+
+    /** The minimum version for effects and idempotency keys. */
+    public static final CompatibilityVersion EFFECTS = new CompatibilityVersion(6, false, 0);
+
+    /** The minimum version for running a group on only some of the hosts. */
+    public static final CompatibilityVersion PLACEMENT = new CompatibilityVersion(7, false, 0);
+
+    /**
+     * The minimum version for recording digests of effects in a group's log, which are used to detect a changed
+     * application.
+     */
+    public static final CompatibilityVersion RECORDED_EFFECTS = new CompatibilityVersion(8, false, 0);
+
+    /** The version that normalizes the effects of each command before their digest, and that guards new formats of entities. */
+    public static final CompatibilityVersion NORMALIZED_EFFECTS = new CompatibilityVersion(9, false, 0);
+
+    /**
+     * Returns the version that hosts and their groups require from their first entry on. The value is stored in
+     * snapshots, so it must never change.
+     */
+    public static CompatibilityVersion ofHosts(boolean onDisk) {
+        return new CompatibilityVersion(FLAGGED_LEVEL, onDisk, 0);
+    }
+
+    /** Creates a version from a level number in the encoding without a disk flag, in which 4 means level 3 on disk. */
+    public CompatibilityVersion(int number, int application) {
+        this(number == STATED_ON_DISK ? STATED_LEVEL : number, number == STATED_ON_DISK, application);
+    }
+
+    /**
+     * Returns the minimum version for a command, derived from its codec and from the level and application version that
+     * the application declares for it.
+     */
+    public static <C> CompatibilityVersion needed(C command, Codec<C> codec, int level, int application) {
+        CompatibilityVersion needed = needed(level, application);
+        return codec instanceof Codec.Leveled<C> leveled ? needed.max(needed(leveled.levelOf(command), 0)) : needed;
+    }
+
+    private static CompatibilityVersion needed(int level, int application) {
+        if (level < 0 || application < 0) {
+            throw new IllegalArgumentException((level < 0 ? "commandLevel: " + level : "commandVersion: " + application)
+                    + " must not be negative; return 0 for a command that every member can apply");
+        }
+        if (application > 0) {
+            return new CompatibilityVersion(Math.max(level, STATED_LEVEL), application);
+        }
+        return level <= FIRST_LEVEL ? NONE : new CompatibilityVersion(level, 0);
+    }
+
+    public boolean isNone() {
+        return NONE.covers(this);
+    }
+
+    public boolean covers(CompatibilityVersion other) {
+        return level >= other.level && (onDisk || !other.onDisk) && application >= other.application;
+    }
+
+    public boolean hasCheckpointsUnlike(CompatibilityVersion other) {
+        return onDisk && !other.onDisk;
+    }
+
+    /** Returns the lowest version that satisfies both this version and {@code other}. */
+    public CompatibilityVersion max(CompatibilityVersion other) {
+        return new CompatibilityVersion(
+                Math.max(level, other.level), onDisk || other.onDisk, Math.max(application, other.application));
+    }
+
+    /**
+     * Returns whether this version is encoded with a separate disk flag when it is required. Release 86047c16 cannot
+     * read that encoding.
+     */
+    public boolean isFlagged() {
+        return level >= FLAGGED_LEVEL;
+    }
+
+    /** Returns the level number as it is encoded in a version requirement. */
+    public int number() {
+        return onDisk && !isFlagged() ? STATED_ON_DISK : level;
+    }
+
+    /**
+     * Returns the level number for the first part of a member's version report, which never claims more than level 3.
+     */
+    public int statedNumber() {
+        return onDisk ? STATED_ON_DISK : Math.min(level, STATED_LEVEL);
+    }
+
+    /** Writes this version as a requirement, that is, as a cluster's minimum version. */
+    public ByteWriter write(ByteWriter out) {
+        out.int32(number()).int32(application);
+        return isFlagged() ? out.int8(onDisk ? 1 : 0) : out;
+    }
+
+    /**
+     * Reads a version requirement, or the first part of a member's version report. The disk flag may be missing,
+     * because an older member drops it when relaying a requirement.
+     */
+    public static CompatibilityVersion read(ByteReader in) throws MalformedException {
+        CompatibilityVersion version = new CompatibilityVersion(in.int32("level"), in.int32("application"));
+        ByteReader.require(version.covers(NONE), "version", version + " must not be negative");
+        return version.isFlagged() && in.hasMore()
+                ? new CompatibilityVersion(version.level, in.int8("onDisk") != 0, version.application)
+                : version;
+    }
+
+    /** Writes the first part of a member's version report, which release 86047c16 can read. */
+    public ByteWriter writeStated(ByteWriter out) {
+        return out.int32(statedNumber()).int32(application);
+    }
+
+    /**
+     * Writes the second part of a member's version report, which has the actual level. It must follow all fields that
+     * release 86047c16 reads.
+     */
+    public ByteWriter writeLevel(ByteWriter out) {
+        return out.int32(level).int8(onDisk ? 1 : 0);
+    }
+
+    /**
+     * Reads the second part of a member's version report, and returns the complete version. Returns this version if the
+     * member sent only the first part.
+     */
+    public CompatibilityVersion readLevel(ByteReader in) throws MalformedException {
+        if (!in.hasMore()) {
+            return this;
+        }
+        int stated = in.int32("level");
+        ByteReader.require(stated >= 0 && stated != STATED_ON_DISK, "level", stated + " is no level");
+        return new CompatibilityVersion(stated, in.int8("onDisk") != 0, application);
+    }
+
+    /** Describes, for an error message, the respect in which this version falls short of {@code needed}. */
+    public String shortOf(CompatibilityVersion needed) {
+        if (needed.hasCheckpointsUnlike(this)) {
+            return "its state machine on the heap";
+        }
+        return level < needed.level ? "Coracle level " + level : "application version " + application;
+    }
+
+    @Override
+    public String toString() {
+        String coracle = "Coracle level " + number() + (onDisk ? " (a DiskStateMachine)" : "");
+        return application == 0 && number() != STATED_LEVEL
+                ? coracle
+                : "application version " + application + (number() == STATED_LEVEL ? "" : " at " + coracle);
+    }
+}

@@ -1,0 +1,67 @@
+package dev.coracle.internal.settings;
+
+import dev.coracle.RaftListener;
+import dev.coracle.StateMachine;
+import dev.coracle.World;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The internal contents of a {@code GroupType}.
+ *
+ * @param parts creates the application's objects for a replica, given the group's name and the host's environment
+ * @param isService whether those objects include a service
+ * @param template the settings that all replicas share (codecs, checks, limits and kind), without a state machine
+ * @param listeners factories that each create a listener, given a group's name
+ * @param ownApplier whether each replica has a dedicated thread for its state machine
+ */
+public record GroupTypeSettings<C, R extends @Nullable Object, S extends StateMachine<C, R>>(
+        String name,
+        BiFunction<String, World, Parts<C, S>> parts,
+        boolean isService,
+        MemberConfiguration<C, R, S> template,
+        List<Function<String, ? extends RaftListener>> listeners,
+        boolean ownApplier) {
+    /**
+     * The application's objects for one replica: its state machine, the service that owns it, and that service's
+     * command check.
+     */
+    public record Parts<C, S>(S machine, Object service, Consumer<C> check) {}
+
+    /**
+     * Returns a copy that uses the {@code addsNoEffects} predicate of the type that the host declared. A host's own
+     * client needs this, because its commands may reach the leader without being decoded and checked there.
+     */
+    @SuppressWarnings("unchecked") // Types with the same name are assumed to have the same command class.
+    public GroupTypeSettings<C, R, S> withAddsNoEffectsOf(GroupTypeSettings<?, ?, ?> declared) {
+        MemberConfiguration<C, R, S> copy = template.copy();
+        copy.addsNoEffects = (Predicate<? super C>) declared.template.addsNoEffects;
+        return new GroupTypeSettings<>(name, parts, isService, copy, listeners, ownApplier);
+    }
+
+    /** Creates the settings for a new replica, including its state machine and listeners. Runs application code. */
+    public MemberConfiguration<C, R, S> newReplica(String group, MemberConfiguration<?, ?, ?> host, World world) {
+        Parts<C, S> created = parts.apply(group, world);
+        MemberConfiguration<C, R, S> replica = template.forReplica(created.machine(), host);
+        replica.group = group;
+        replica.type = name;
+        replica.checkEffects();
+        if (isService) {
+            replica.service = created.service();
+            replica.commandCheck = command -> {
+                template.commandCheck.accept(command);
+                created.check().accept(command);
+            };
+        }
+        for (Function<String, ? extends RaftListener> listener : listeners) {
+            replica.listeners.add(
+                    Objects.requireNonNull(listener.apply(group), "the function of the type returned no listener"));
+        }
+        return replica;
+    }
+}

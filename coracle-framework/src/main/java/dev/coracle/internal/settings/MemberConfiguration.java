@@ -1,0 +1,467 @@
+package dev.coracle.internal.settings;
+
+import dev.coracle.Codec;
+import dev.coracle.DiskStateMachine;
+import dev.coracle.EntryFormatter;
+import dev.coracle.LogStoreFactory;
+import dev.coracle.Member;
+import dev.coracle.RaftListener;
+import dev.coracle.RequestObserver;
+import dev.coracle.StateMachine;
+import dev.coracle.codec.Dialect;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.internal.base.AddressValidator;
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.node.StorageObserver;
+import dev.coracle.transport.grpc.GrpcTransportConfig;
+import io.grpc.ChannelCredentials;
+import io.grpc.ServerCredentials;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** A member's settings, as collected by {@code RaftBuilder}. They are not modified once the member is running. */
+public final class MemberConfiguration<C, R extends @Nullable Object, S extends StateMachine<C, R>>
+        implements Cloneable {
+    /** How a process with an empty data directory becomes a member: by bootstrapping a cluster or by joining one. */
+    public sealed interface Mode {
+        /** Creates a single-member cluster, unless a node at one of these addresses already has a cluster. */
+        record Create(List<String> companions) implements Mode {}
+
+        /** Joins an existing cluster. */
+        record Join(List<String> addresses) implements Mode {}
+
+        /** Bootstraps a cluster whose initial members all start with the same list of IDs and addresses. */
+        record Listed(List<Member> members) implements Mode {}
+
+        /**
+         * The founders (initial members) bootstrap the cluster together, and any other process with an empty directory
+         * joins it.
+         *
+         * @param addresses the founders' addresses, sorted so that their order in the settings does not matter
+         */
+        record Founders(List<String> addresses) implements Mode {}
+    }
+
+    /**
+     * The start timeout, as a multiple of the request timeout. Joining takes several requests, a snapshot, and possibly
+     * an election.
+     */
+    private static final int START_TIMEOUTS = 6;
+
+    /**
+     * The maximum entry size in raft-rs's dialect: raftify's message size limit, minus an allowance for the message's
+     * other fields.
+     */
+    private static final int MAX_RAFT_RS_ENTRY_BYTES = (4 << 20) - (64 << 10);
+
+    /**
+     * The application's state machine. It is unset only in the settings of a group type, which serve as a template for
+     * {@link #forReplica}.
+     */
+    public S machine;
+
+    /** The object to which commands are applied: {@link #machine}, or an observer that wraps it. */
+    public StateMachine<C, R> applied;
+
+    public final Codec<C> commands;
+    public final Codec<R> results;
+
+    /** The codec of the state machine's snapshots, or null if unknown. */
+    public @Nullable Codec<?> stateCodec;
+
+    /**
+     * Additional codecs whose schemas are checked for incompatible changes, by role. Immutable, since copies of the
+     * settings share the map.
+     */
+    public Map<String, Codec<?>> namedCodecs = Map.of();
+
+    /** The ID of a codec schema that is accepted despite incompatible changes, or null. */
+    public @Nullable String acceptCodecShape;
+
+    /** Maps a {@code RaftBuilder} method name to the setting's name in error messages. */
+    public UnaryOperator<String> names = UnaryOperator.identity();
+
+    public String raftAddress = "";
+
+    public @Nullable String advertiseAddress;
+
+    public @Nullable Path dataDirectory;
+
+    public boolean inMemory;
+
+    public @Nullable LogStoreFactory logStore;
+
+    public Mode mode = new Mode.Create(List.of());
+
+    /**
+     * The protocol dialect. If null, a joining member adopts the cluster's dialect, and a new cluster uses the native
+     * one.
+     */
+    public @Nullable Dialect dialect;
+
+    public long id;
+
+    /** The ID of the member that this member replaces when it joins, or 0 for none. */
+    public long replaces;
+
+    /** Whether this member stays a learner when it joins. */
+    public boolean learner;
+
+    public long priority;
+
+    public String clusterName = "default";
+
+    /**
+     * The kind of application that the member runs; see {@link ClusterKinds}. At startup, the application name that is
+     * recorded in the data directory is added.
+     */
+    public String kind = ClusterKinds.APPLICATION;
+
+    /** The name of a hosted replica's group. Empty for a standalone member and for a host's root group. */
+    public String group = "";
+
+    /** The name of a hosted replica's group type, or empty for other members. */
+    public String type = "";
+
+    /**
+     * The {@code GroupService} of a hosted replica, if it has one. Declared as {@code Object} because that type refers
+     * to {@code Raft}, on which internal packages must not depend.
+     */
+    public @Nullable Object service;
+
+    public Duration requestTimeout = Duration.ofSeconds(5);
+    public Duration tickInterval = Duration.ofMillis(100);
+    public int electionTicks = 10;
+    public int heartbeatTicks = 1;
+
+    /**
+     * The number of entries between snapshots. 0 selects the node's default, which also takes the log's growth into
+     * account.
+     */
+    public long snapshotEntries;
+
+    public long snapshotBytes = 64 << 20;
+    public boolean snapshotBytesGiven;
+    public Duration snapshotInterval = Duration.ZERO;
+    public int catchUpEntries = 5_000;
+    public boolean catchUpEntriesGiven;
+    public boolean olderMembers;
+    public int applicationVersion;
+    public ToIntFunction<? super C> commandVersion = command -> 0;
+    public @Nullable ToIntFunction<? super C> commandLevel;
+    public int maxSnapshotTransfers = GrpcTransportConfig.DEFAULT_MAX_SNAPSHOTS;
+    public long snapshotBytesPerSecond = GrpcTransportConfig.DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
+    public int segmentBytes = 64_000_000;
+    public int maxEntryBytes = 1 << 20;
+    public long maxPendingBytes = 64 << 20;
+    public boolean repeatLostQueries = true;
+
+    /** The value of {@link #maxPendingBytes} if the application has set it explicitly, and otherwise 0. */
+    public long reservedRequestBytes;
+
+    /**
+     * The budgets that the member shares with other groups in its process. They apply in addition to its own limits.
+     */
+    public GroupBudgets budgets = GroupBudgets.UNSHARED;
+
+    public boolean requireData;
+
+    /** The ID of a cluster whose calls do not prevent this member from bootstrapping its own cluster, or 0 for none. */
+    public long ignoreCluster;
+
+    public List<ClusterEntryId> skippedEntries = List.of();
+
+    public StorageObserver storageObserver = StorageObserver.NONE;
+    public @Nullable RequestObserver requestObserver;
+
+    public List<RaftListener> listeners = new ArrayList<>();
+    public boolean daemonThreads = true;
+
+    /** The executor for the callbacks of futures, or null to use the internal executor. */
+    public @Nullable Executor callbackExecutor;
+
+    /** The event publishers, by topic name. Immutable, since copies of the settings share the map. */
+    public Map<String, TopicPublisher<?>> publishers = Map.of();
+
+    /** The first application version that uses effects, or 0 if the application has always used them. */
+    public int effectsSince;
+
+    /**
+     * The memory limit that applies separately to pending events and messages, to timers, and to idempotency keys. 0
+     * selects a share of the heap.
+     */
+    public long maxEffectBytes;
+
+    public Predicate<? super C> addsNoEffects = command -> false;
+
+    /** The number of replicas for each group of a type, or 0 for a replica on every host. */
+    public int replicas;
+
+    /** The host's zone, or empty for none. The next field is the zone in which the host prefers leaders to run. */
+    public String zone = "";
+
+    public String leaderZone = "";
+
+    public Duration keepKeys = Duration.ofMinutes(10);
+    public boolean keepKeysGiven;
+
+    /** The application's check that may refuse a command before it is appended to the log. */
+    public Consumer<? super C> commandCheck = command -> {};
+
+    public @Nullable EntryFormatter<C> formatter;
+
+    public @Nullable Function<? super S, String> snapshotFormatter;
+
+    public @Nullable ServerCredentials serverCredentials;
+
+    public @Nullable ChannelCredentials channelCredentials;
+
+    public boolean certificateRoles;
+    public StoreOverrides storeOverrides = StoreOverrides.NONE;
+
+    public MemberConfiguration(S machine, Codec<C> commands, Codec<R> results) {
+        this(commands, results);
+        setMachine(machine);
+    }
+
+    /** Creates the settings of a group type, which has no state machine yet. */
+    @SuppressWarnings("NullAway") // The state machine is set in each replica's copy.
+    public MemberConfiguration(Codec<C> commands, Codec<R> results) {
+        this.commands = commands;
+        this.results = results;
+    }
+
+    public void setMachine(S value) {
+        machine = value;
+        applied = value;
+    }
+
+    /**
+     * Returns the settings for one replica, by combining this group type's settings with the replica's state machine
+     * and the host-wide settings.
+     */
+    public MemberConfiguration<C, R, S> forReplica(S replicaMachine, MemberConfiguration<?, ?, ?> host) {
+        MemberConfiguration<C, R, S> replica = copy();
+        replica.setMachine(replicaMachine);
+        replica.listeners = new ArrayList<>();
+        replica.names = host.names;
+        replica.requestTimeout = host.requestTimeout;
+        replica.tickInterval = host.tickInterval;
+        replica.electionTicks = host.electionTicks;
+        replica.heartbeatTicks = host.heartbeatTicks;
+        replica.applicationVersion = host.applicationVersion;
+        replica.maxPendingBytes = Math.max(maxPendingBytes, host.maxPendingBytes);
+        replica.repeatLostQueries = host.repeatLostQueries;
+        replica.storageObserver = host.storageObserver;
+        replica.publishers = host.publishers;
+        replica.requestObserver = requestObserverOr(host.requestObserver);
+        replica.keepKeys = keepKeysGiven ? keepKeys : host.keepKeys;
+        return replica;
+    }
+
+    /**
+     * Returns this group type's request observer if it has one, and otherwise {@code shared}, the observer of the host
+     * or client.
+     */
+    public @Nullable RequestObserver requestObserverOr(@Nullable RequestObserver shared) {
+        return requestObserver == null ? shared : requestObserver;
+    }
+
+    /** Returns the name under which a setting appears in error messages. */
+    public String name(String setting) {
+        return names.apply(setting);
+    }
+
+    /** Rejects a setting's value unless the condition holds. */
+    public void require(boolean condition, String setting, Object value, String rule) {
+        if (!condition) {
+            throw new IllegalArgumentException(name(setting) + ": " + value + " " + rule);
+        }
+    }
+
+    /** Returns this member's version. */
+    public CompatibilityVersion version() {
+        return new CompatibilityVersion(CompatibilityVersion.LEVEL, isOnDisk(), applicationVersion);
+    }
+
+    /** Returns whether these are the settings of a host's root group. */
+    public boolean isHost() {
+        return kind.equals(ClusterKinds.HOST);
+    }
+
+    /** Returns whether the state machine keeps its state on disk. */
+    public boolean isOnDisk() {
+        return applied instanceof DiskStateMachine;
+    }
+
+    /** Returns whether the state machine's commands can have effects (events, timers and messages). */
+    public boolean hasEffects() {
+        return machine instanceof ActiveStateMachine;
+    }
+
+    /**
+     * Returns the state machine if it is a {@code DecidingStateMachine}, whose commands only the leader proposes, and
+     * null otherwise.
+     */
+    public @Nullable DecidingStateMachine<C, R> deciding() {
+        StateMachine<C, R> own = machine;
+        return own instanceof DecidingStateMachine<C, R> deciding ? deciding : null;
+    }
+
+    /**
+     * Returns the maximum size of a command in the log. It is at least 4 KiB, so that the framework's own small
+     * commands always fit.
+     */
+    public int maxCommandBytes() {
+        return Math.max(maxEntryBytes, 4_096);
+    }
+
+    /** Checks that the settings for effects are consistent with the state machine. */
+    public void checkEffects() {
+        require(
+                effectsSince == 0 || hasEffects(),
+                "effectsSince",
+                effectsSince,
+                "needs a machine that implements ActiveStateMachine");
+        require(
+                effectsSince <= applicationVersion,
+                "effectsSince",
+                effectsSince,
+                "must not be above " + name("applicationVersion") + " " + applicationVersion);
+        require(
+                publishers.isEmpty() || hasEffects() || isHost() || !group.isEmpty(),
+                "publisher",
+                publishers.keySet(),
+                "needs a machine that implements ActiveStateMachine");
+        require(
+                !hasEffects() || dialect != Dialect.RAFT_RS,
+                "dialect",
+                Dialect.RAFT_RS,
+                "must not be given with an ActiveStateMachine, which needs the native dialect");
+    }
+
+    /** Runs the application's check on a command, and returns the command's requirements. */
+    public CommandRequirements checkCommand(C command) {
+        commandCheck.accept(command);
+        return neededBy(command);
+    }
+
+    public CommandRequirements neededBy(C command) {
+        CompatibilityVersion version = CompatibilityVersion.needed(
+                command,
+                commands,
+                commandLevel == null ? 0 : commandLevel.applyAsInt(command),
+                commandVersion.applyAsInt(command));
+        return CommandRequirements.of(version, !addsNoEffects.test(command));
+    }
+
+    /** Returns a shallow copy of these settings. */
+    @SuppressWarnings("unchecked") // A clone has its original's type.
+    public MemberConfiguration<C, R, S> copy() {
+        try {
+            return (MemberConfiguration<C, R, S>) clone();
+        } catch (CloneNotSupportedException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** Validates the constraints between settings. */
+    public void check() {
+        require(!raftAddress.isEmpty(), "raftAddress", "\"\"", "must be given, as host:port");
+        AddressValidator.require(name("raftAddress"), raftAddress, 0);
+        if (advertiseAddress != null) {
+            AddressValidator.require(name("advertiseAddress"), advertiseAddress, 1);
+        } else {
+            require(
+                    !AddressValidator.isWildcard(raftAddress),
+                    "raftAddress",
+                    raftAddress,
+                    "stands for every address of this machine: set " + name("advertiseAddress")
+                            + " to one that the others can use");
+        }
+        if (isOnDisk()) {
+            String rule = "must not be given with a DiskStateMachine, which needs ";
+            require(!inMemory, "inMemory", true, rule + name("dataDirectory"));
+            require(dialect != Dialect.RAFT_RS, "dialect", Dialect.RAFT_RS, rule + "the native dialect");
+        }
+        checkEffects();
+        if (!inMemory && dataDirectory == null) {
+            throw new IllegalArgumentException(name("dataDirectory") + ": is missing; set it, or set "
+                    + name("inMemory") + " for a member that keeps nothing");
+        }
+        if (inMemory) {
+            String rule = "must not be given with " + name("inMemory") + ", which keeps nothing";
+            require(dataDirectory == null, "dataDirectory", String.valueOf(dataDirectory), rule);
+            require(logStore == null, "logStore", String.valueOf(logStore), rule);
+            require(!requireData, "requireData", true, rule);
+        }
+        require(
+                !certificateRoles || serverCredentials != null,
+                "certificateRoles",
+                true,
+                "must be given with " + name("tls") + ": certificates are only presented over TLS");
+        require(replaces == 0 || mode instanceof Mode.Join, "replaces", replaces, "must be given with " + name("join"));
+        require(!learner || mode instanceof Mode.Join, "learner", true, "must be given with " + name("join"));
+        if (mode instanceof Mode.Founders) {
+            String rule = "must not be given with " + name("founders");
+            require(id == 0, "id", id, rule + ", where the cluster assigns the ids");
+            require(dialect != Dialect.RAFT_RS, "dialect", Dialect.RAFT_RS, rule + ", which needs the native dialect");
+            AddressValidator.require(name("raftAddress"), raftAddress, 1);
+        }
+        if (dialect == Dialect.RAFT_RS) {
+            require(
+                    maxEntryBytes <= MAX_RAFT_RS_ENTRY_BYTES,
+                    "maxEntryBytes",
+                    maxEntryBytes,
+                    "must be at most " + MAX_RAFT_RS_ENTRY_BYTES
+                            + " in a cluster of raft-rs's dialect: raftify nodes reject larger messages");
+        }
+        require(
+                electionTicks > heartbeatTicks && heartbeatTicks > 0,
+                "electionTicks",
+                electionTicks,
+                "must be greater than " + name("heartbeatTicks") + " " + heartbeatTicks + ", which must be positive");
+        require(
+                maxPendingBytes >= maxEntryBytes + 256L,
+                "maxPendingBytes",
+                maxPendingBytes,
+                "must be at least " + name("maxEntryBytes") + " " + maxEntryBytes + " plus 256");
+    }
+
+    /** Returns the configured addresses at which other members may be listening. */
+    public List<String> seedAddresses() {
+        if (mode instanceof Mode.Join join) {
+            return join.addresses();
+        }
+        if (mode instanceof Mode.Founders founders) {
+            return founders.addresses();
+        }
+        return mode instanceof Mode.Listed listed
+                ? listed.members().stream().map(Member::address).toList()
+                : ((Mode.Create) mode).companions();
+    }
+
+    /**
+     * Returns the address that other members use for this node. It is not the final address if the port is 0, which
+     * lets the system choose one.
+     */
+    public String ownAddress() {
+        return advertiseAddress == null ? raftAddress : advertiseAddress;
+    }
+
+    /** Returns the timeout for joining a cluster. */
+    public long startTimeoutNanos() {
+        return requestTimeout.multipliedBy(START_TIMEOUTS).toNanos();
+    }
+}

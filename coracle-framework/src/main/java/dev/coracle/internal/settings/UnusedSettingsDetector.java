@@ -1,0 +1,83 @@
+package dev.coracle.internal.settings;
+
+import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.FrameworkLogging;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds builder settings that have no effect. They cause a warning rather than an error, because existing programs
+ * start with them.
+ */
+public final class UnusedSettingsDetector {
+    private final MemberConfiguration<?, ?, ?> host;
+    private volatile boolean hasEffects;
+    private volatile boolean hasReplicas;
+    private volatile boolean takesKeepKeys;
+
+    public UnusedSettingsDetector(MemberConfiguration<?, ?, ?> host) {
+        this.host = host;
+    }
+
+    /**
+     * Records which of the host's settings a replica uses, and returns the replica's settings. At startup, a host
+     * creates one replica for each declaration.
+     */
+    public MemberConfiguration<?, ?, ?> note(MemberConfiguration<?, ?, ?> replica) {
+        if (replica.hasEffects()) {
+            hasEffects = true;
+        }
+        if (replica.replicas > 0) {
+            hasReplicas = true;
+        }
+        if (replica.keepKeys.equals(host.keepKeys) && !replica.kind.equals(ClusterKinds.STORE)) {
+            takesKeepKeys = true;
+        }
+        return replica;
+    }
+
+    /** Returns a warning for each setting of the host that has no effect. Valid once the host has started. */
+    public List<String> ofHost() {
+        List<String> found = new ArrayList<>(ofMember(host));
+        if (!host.publishers.isEmpty() && !hasEffects) {
+            found.add(warning(host, "publisher", "no type has a machine that implements ActiveStateMachine"));
+        }
+        if (!host.leaderZone.isEmpty() && !hasReplicas) {
+            found.add(warning(host, "leaderZone", "no type has a number of replicas"));
+        }
+        if (host.keepKeysGiven && !takesKeepKeys) {
+            found.add(warning(
+                    host,
+                    "keepKeys",
+                    "it is for the application's types without a keepKeys of their own, and there is none"));
+        }
+        return found;
+    }
+
+    /** Returns a warning for each setting of a member that has no effect. */
+    public static List<String> ofMember(MemberConfiguration<?, ?, ?> member) {
+        List<String> found = new ArrayList<>();
+        if (member.id != 0 && member.mode instanceof MemberConfiguration.Mode.Join) {
+            found.add(warning(member, "id", "with " + member.name("join") + ", the cluster assigns the id"));
+        }
+        if (member.kind.equals(ClusterKinds.STORE) && member.keepKeysGiven) {
+            found.add(warning(member, "keepKeys", "a store's commands have no request keys"));
+        }
+        if (member.kind.equals(ClusterKinds.STORE) && member.maxEffectBytes != 0) {
+            found.add(warning(member, "maxEffectBytes", "a store's commands have no effects"));
+        }
+        if (member.kind.equals(ClusterKinds.STORE)) {
+            found.addAll(member.storeOverrides.warnings());
+        }
+        return found;
+    }
+
+    private static String warning(MemberConfiguration<?, ?, ?> settings, String setting, String reason) {
+        return settings.name(setting) + " has no effect: " + reason;
+    }
+
+    public static void log(List<String> warnings) {
+        warnings.forEach(LoggerFactory.getLogger(FrameworkLogging.NAME)::warn);
+    }
+}

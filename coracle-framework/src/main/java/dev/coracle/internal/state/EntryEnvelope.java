@@ -1,0 +1,255 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.SessionId;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The data of a log entry in the native dialect: one byte for the kind of entry, followed by an application or
+ * framework command.
+ */
+public sealed interface EntryEnvelope {
+    /** The kind byte of an application command. */
+    int COMMAND = 1;
+
+    /** The kind byte of a framework command. */
+    int FRAMEWORK = 2;
+
+    /** The kind byte of an application command in a client session. */
+    int IN_SESSION = 3;
+
+    /**
+     * The kind byte of an entry for effects or idempotency keys. Applying such an entry raises the group's required
+     * version to {@link OfEffects#needed}.
+     */
+    int EFFECTS = 4;
+
+    /** The header size of an application command. */
+    int OVERHEAD_BYTES = 1;
+
+    /** The header size of an application command in a session. */
+    int SESSION_OVERHEAD_BYTES = 1 + 4 * Long.BYTES;
+
+    /** An encoded application command. */
+    final class Command implements EntryEnvelope {
+        private final byte[] payload;
+
+        public Command(byte[] payload) {
+            this.payload = payload;
+        }
+
+        /** Returns the command's bytes, without copying them. */
+        public byte[] payload() {
+            return payload;
+        }
+    }
+
+    /**
+     * Reserves a member ID that no other node will ever get.
+     *
+     * @param address the requesting node's address, for diagnostics
+     * @param incarnation the ID of that node's data directory
+     */
+    record ReserveId(String address, long incarnation) implements EntryEnvelope {
+        public byte[] encode() {
+            return versioned(1, new ByteWriter().text(address).int64(incarnation));
+        }
+    }
+
+    /**
+     * Updates a member's address and incarnation in the member table.
+     *
+     * @param id the member's ID
+     * @param address the member's address, or empty to keep the current one
+     * @param incarnation the ID of the member's data directory, which is recorded once and never replaced
+     */
+    record RecordMember(long id, String address, long incarnation) implements EntryEnvelope {
+        public byte[] encode() {
+            return versioned(2, new ByteWriter().int64(id).text(address).int64(incarnation));
+        }
+    }
+
+    /** An application command in a client session. Applied once, even if the log contains duplicates. */
+    final class InSession implements EntryEnvelope {
+        private final SessionId session;
+        private final long sequence;
+        private final long lowest;
+        private final byte[] payload;
+
+        public InSession(SessionId session, long sequence, long lowest, byte[] payload) {
+            this.session = session;
+            this.sequence = sequence;
+            this.lowest = lowest;
+            this.payload = payload;
+        }
+
+        SessionId session() {
+            return session;
+        }
+
+        /** Returns the command's sequence number in its session, starting at 1. */
+        public long sequence() {
+            return sequence;
+        }
+
+        /** Returns the lowest sequence number for which the client still awaits a response. */
+        long lowest() {
+            return lowest;
+        }
+
+        /** Returns the command's bytes, without copying them. */
+        public byte[] payload() {
+            return payload;
+        }
+
+        public byte[] encode() {
+            return ByteBuffer.allocate(SESSION_OVERHEAD_BYTES + payload.length)
+                    .put((byte) IN_SESSION)
+                    .putLong(session.index())
+                    .putLong(session.nonce())
+                    .putLong(sequence)
+                    .putLong(lowest)
+                    .put(payload)
+                    .array();
+        }
+
+        private static InSession read(ByteReader in) throws MalformedException {
+            SessionId session = new SessionId(in.int64("session"), in.int64("nonce"));
+            long sequence = in.int64("sequence");
+            long lowest = in.int64("lowest");
+            if (lowest < 1 || lowest > sequence) {
+                throw new MalformedException("lowest", lowest + " must be from 1 to sequence " + sequence);
+            }
+            return new InSession(session, sequence, lowest, in.rest());
+        }
+
+        /** Returns the session ID and sequence numbers, which the log printer shows before the command. */
+        @Override
+        public String toString() {
+            return "session " + session + " #" + sequence + " (waits from #" + lowest + ")";
+        }
+    }
+
+    /** An entry of kind {@link #EFFECTS}, whose contents the {@link EffectHandler} decodes. */
+    record OfEffects(CompatibilityVersion needed) implements EntryEnvelope {
+        /** The first entry type that requires {@link CompatibilityVersion#RECORDED_EFFECTS}. */
+        private static final int FIRST_RECORDED_TYPE = 11;
+
+        /** The first entry type that requires {@link CompatibilityVersion#NORMALIZED_EFFECTS}. */
+        private static final int FIRST_NORMALIZED_TYPE = 17;
+
+        static OfEffects ofType(int type) {
+            if (type >= FIRST_NORMALIZED_TYPE) {
+                return new OfEffects(CompatibilityVersion.NORMALIZED_EFFECTS);
+            }
+            return new OfEffects(
+                    type < FIRST_RECORDED_TYPE ? CompatibilityVersion.EFFECTS : CompatibilityVersion.RECORDED_EFFECTS);
+        }
+    }
+
+    /** Opens a client session, identified by the entry's index and a nonce. */
+    record OpenSession(long nonce) implements EntryEnvelope {
+        public byte[] encode() {
+            return versioned(3, new ByteWriter().int64(nonce));
+        }
+    }
+
+    /** Closes a client's session. */
+    record CloseSession(SessionId session) implements EntryEnvelope {
+        public byte[] encode() {
+            return versioned(4, new ByteWriter().int64(session.index()).int64(session.nonce()));
+        }
+    }
+
+    /**
+     * Raises the minimum version that every member must have. It is encoded as type 6 if the version has a separate
+     * disk flag, and otherwise as type 5.
+     */
+    record RequireVersion(CompatibilityVersion version) implements EntryEnvelope {
+        public byte[] encode() {
+            return versioned(version.isFlagged() ? 6 : 5, version.write(new ByteWriter()));
+        }
+
+        /**
+         * Returns the version that an entry's data makes its group require, or {@link CompatibilityVersion#NONE} if it raises no
+         * requirement.
+         */
+        public static CompatibilityVersion in(byte @Nullable [] data) {
+            try {
+                EntryEnvelope entry = data == null ? null : decode(data);
+                return entry instanceof RequireVersion require
+                        ? require.version
+                        : entry instanceof OfEffects effects ? effects.needed : CompatibilityVersion.NONE;
+            } catch (MalformedException e) {
+                // The entry is empty, or has a later format level, in which case this version stops when it applies the
+                // entry.
+                return CompatibilityVersion.NONE;
+            }
+        }
+    }
+
+    /** Returns whether an entry's data reserves a member ID or records a member's address. */
+    static boolean concernsMembers(byte @Nullable [] data) {
+        try {
+            EntryEnvelope entry = data == null || data.length == 0 || data[0] != FRAMEWORK ? null : decode(data);
+            return entry instanceof ReserveId || entry instanceof RecordMember;
+        } catch (MalformedException e) {
+            return false;
+        }
+    }
+
+    /** Returns the entry data for an encoded application command. */
+    static byte[] wrap(byte[] command) {
+        byte[] bytes = new byte[OVERHEAD_BYTES + command.length];
+        bytes[0] = COMMAND;
+        System.arraycopy(command, 0, bytes, OVERHEAD_BYTES, command.length);
+        return bytes;
+    }
+
+    /** Reads an entry's data. */
+    static EntryEnvelope decode(byte[] data) throws MalformedException {
+        if (data.length > 0 && data[0] == COMMAND) {
+            return new Command(Arrays.copyOfRange(data, OVERHEAD_BYTES, data.length));
+        }
+        ByteReader in = new ByteReader(data);
+        int kind = in.int8("kind");
+        if (kind == IN_SESSION) {
+            return InSession.read(in);
+        }
+        if (kind == EFFECTS) {
+            return OfEffects.ofType(in.int8("type"));
+        }
+        ByteReader.require(kind == FRAMEWORK, "kind", unknown(kind));
+        int version = in.int8("version");
+        ByteReader.require(version == 1, "version", unknown(version));
+        int type = in.int8("type");
+        EntryEnvelope command = switch (type) {
+            case 1 -> new ReserveId(in.text("address"), in.int64("incarnation"));
+            case 2 -> new RecordMember(in.int64("id"), in.text("address"), in.int64("incarnation"));
+            case 3 -> new OpenSession(in.int64("nonce"));
+            case 4 -> new CloseSession(new SessionId(in.int64("session"), in.int64("nonce")));
+            case 5, 6 -> new RequireVersion(CompatibilityVersion.read(in));
+            default -> throw new MalformedException("type", unknown(type));
+        };
+        in.end("command");
+        return command;
+    }
+
+    private static byte[] versioned(int type, ByteWriter rest) {
+        return new ByteWriter()
+                .int8(FRAMEWORK)
+                .int8(1)
+                .int8(type)
+                .rest(rest.toByteArray())
+                .toByteArray();
+    }
+
+    private static String unknown(int value) {
+        return value + " is not known here; a newer version of the framework wrote it, so update this node";
+    }
+}

@@ -1,0 +1,90 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.internal.bytes.CountingStream;
+import dev.coracle.raft.ConfState;
+import java.io.InputStream;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Estimates a replica's size from its last snapshot and the entries applied since. Any thread may read the sizes, but
+ * may see stale values.
+ */
+public final class ReplicaSizeTracker {
+    /** Observes the growth of a replica. Called on the applier thread, where an exception stops the replica. */
+    public interface Listener {
+        /** Called before the state grows by an entry, or by another part of a snapshot that is being restored. */
+        default void beforeGrowth() {}
+
+        /** Called before the replica publishes a configuration that it has applied. */
+        default void beforeConfiguration(ConfState configuration) {}
+    }
+
+    private static final int STEP_BYTES = 1 << 10;
+
+    private final LongSupplier fileBytes;
+    private Listener listener = new Listener() {};
+
+    /**
+     * The total size of the entries applied since startup. The next field is the part of that total that the last
+     * snapshot covers.
+     */
+    private long appliedBytes;
+
+    private volatile long coveredBytes;
+    private volatile long streamBytes;
+
+    ReplicaSizeTracker(LongSupplier fileBytes) {
+        this.fileBytes = fileBytes;
+    }
+
+    /** Sets the listener. Must be called before the applier starts. */
+    public void setListener(Listener value) {
+        listener = value;
+    }
+
+    /**
+     * Returns the size of the last snapshot, including its checkpoint. During a restore, returns the size read so far.
+     */
+    public long snapshotBytes() {
+        return streamBytes + fileBytes.getAsLong();
+    }
+
+    public long logBytes() {
+        return Math.max(0, appliedBytes - coveredBytes);
+    }
+
+    void beforeEntry(int bytes) {
+        listener.beforeGrowth();
+        appliedBytes += bytes;
+    }
+
+    void beforeConfiguration(ConfState configuration) {
+        listener.beforeConfiguration(configuration);
+    }
+
+    /**
+     * Called when the state is pinned for a snapshot. The returned consumer must be given the snapshot's size once it
+     * has been written.
+     */
+    LongConsumer onPin() {
+        long pinnedBytes = appliedBytes;
+        return writtenBytes -> {
+            streamBytes = writtenBytes;
+            coveredBytes = pinnedBytes;
+        };
+    }
+
+    /** Called when a restore starts. Returns a counting wrapper of {@code data}, from which the restore must read. */
+    InputStream onRestore(InputStream data) {
+        listener.beforeGrowth();
+        coveredBytes = appliedBytes;
+        streamBytes = 0;
+        return new CountingStream(data, (bytes, totalBytes) -> {
+            if (totalBytes - streamBytes >= STEP_BYTES) {
+                streamBytes = totalBytes;
+                listener.beforeGrowth();
+            }
+        });
+    }
+}

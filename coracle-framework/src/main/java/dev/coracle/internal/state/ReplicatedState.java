@@ -1,0 +1,583 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.EntryFormatter;
+import dev.coracle.EntryInfo;
+import dev.coracle.StateMachine;
+import dev.coracle.effects.Returned;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.node.Failure;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.ConfChangeV2;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The replicated state: the application's state machine, the member table and the client sessions. Only the applier
+ * thread modifies it.
+ */
+public final class ReplicatedState<C, R extends @Nullable Object> implements dev.coracle.node.StateMachine {
+
+    /**
+     * Wraps the snapshot stream so that the application can close it, as closing a wrapping stream does, without ending
+     * the snapshot.
+     */
+    private static final class NonClosingStream extends FilterOutputStream {
+        private long writtenBytes;
+
+        NonClosingStream(OutputStream out) {
+            super(out);
+        }
+
+        @Override
+        public void write(int value) throws IOException {
+            out.write(value);
+            writtenBytes++;
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            out.write(bytes, offset, length);
+            writtenBytes += length;
+        }
+
+        @Override
+        public void close() throws IOException {
+            flush();
+        }
+    }
+
+    private record WithEffects(StateMachine.PinnedState effects, StateMachine.PinnedState state)
+            implements StateMachine.PinnedState {
+        @Override
+        public void writeTo(OutputStream out) throws IOException {
+            effects.writeTo(out);
+            state.writeTo(out);
+        }
+
+        @Override
+        public void close() {
+            state.close();
+        }
+    }
+
+    /** Receives the marker entries of verifications, on the applier thread. */
+    public interface MarkListener {
+        void onMark(long index, long nonce);
+    }
+
+    /**
+     * A session index that no real session has. An entry that closes this session is the marker entry of a
+     * verification.
+     */
+    public static final long MARK_SESSION = 0;
+
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private final StateMachine<C, R> machine;
+    private final StateMachineSnapshotter snapshots;
+    private final Codec<C> commands;
+    private final Function<R, byte[]> encodeResult;
+    private final ClientSessionTable sessions = new ClientSessionTable();
+    private final AppliedEntryHashChain hash = new AppliedEntryHashChain();
+    private final SkippedEntries skips;
+    private final SnapshotRestoreProgress restoreProgress = new SnapshotRestoreProgress();
+    private final CommandTracker tracker = new CommandTracker();
+    private final ClusterKindDetector replayedKind = new ClusterKindDetector();
+    private final @Nullable EntryFormatter<C> formatter;
+    private final @Nullable Supplier<String> stateText;
+    private final LogFormat format;
+    private final ReplicaSizeTracker footprint;
+    private final boolean olderMembers;
+    private final EffectHandler<C, R> effects;
+    private final EffectHandler.Commands<R> forEffects = new GuardedCommands();
+    private final LogRetentionHolds logHolds = new LogRetentionHolds();
+    private volatile Membership membership = Membership.NONE;
+    private Consumer<Membership> onMembership = members -> {};
+    private final StatePinPermit pinPermit = new StatePinPermit();
+    private final SnapshotGuard guard = new SnapshotGuard();
+    private MarkListener marks = (index, nonce) -> {};
+    private Consumer<ClientSessionTable> onSessions = changed -> {};
+    private long lastSkippedIndex;
+
+    /**
+     * Creates the replicated state of one member.
+     *
+     * @param stateText formats the state machine's state; null if the state must not be logged
+     * @param olderMembers whether to keep snapshots readable by versions without client sessions, as long as that is
+     *     possible
+     */
+    public ReplicatedState(
+            StateMachine<C, R> machine,
+            StateMachineSnapshotter snapshots,
+            Codec<C> commands,
+            Codec<R> results,
+            @Nullable EntryFormatter<C> formatter,
+            @Nullable Supplier<String> stateText,
+            LogFormat format,
+            boolean olderMembers,
+            EffectHandler<C, R> effects) {
+        this.effects = effects;
+        skips = new SkippedEntries(effects.log());
+        this.machine = machine;
+        this.snapshots = snapshots;
+        this.footprint = new ReplicaSizeTracker(snapshots::fileBytes);
+        this.commands = format.commandCodec(commands);
+        this.encodeResult = results::encode;
+        this.formatter = formatter;
+        this.stateText = stateText;
+        this.format = format;
+        this.olderMembers = olderMembers;
+    }
+
+    /** Returns the rolling hash of the applied entries. */
+    public AppliedEntryHashChain hash() {
+        return hash;
+    }
+
+    /**
+     * Returns the number of bytes that the client sessions count against their limit. Threads other than the applier
+     * may see a stale value.
+     */
+    public long sessionBytes() {
+        return sessions.bytes();
+    }
+
+    public ReplicaSizeTracker footprint() {
+        return footprint;
+    }
+
+    public SkippedEntries skips() {
+        return skips;
+    }
+
+    public CommandTracker tracker() {
+        return tracker;
+    }
+
+    @Override
+    public @Nullable String unloggedWork() {
+        return tracker.isDeciding() ? "running a command that is not in the log" : null;
+    }
+
+    public ClusterKindDetector replayedKind() {
+        return replayedKind;
+    }
+
+    /** Sets the listener for the marker entries of verifications. Must be called before the applier starts. */
+    public void onMark(MarkListener listener) {
+        marks = listener;
+    }
+
+    /**
+     * Sets the listener that is called on the applier thread when the size of the sessions changes. Must be called
+     * before the applier starts.
+     */
+    public void onSessions(Consumer<ClientSessionTable> listener) {
+        onSessions = listener;
+    }
+
+    public SnapshotGuard snapshotGuard() {
+        return guard;
+    }
+
+    public LogRetentionHolds logHolds() {
+        return logHolds;
+    }
+
+    public StatePinPermit pinPermit() {
+        return pinPermit;
+    }
+
+    /** Returns whether some members may run a version without client sessions. */
+    public boolean hasOlderMembers() {
+        return olderMembers;
+    }
+
+    /**
+     * Sets the membership before the first entry. Called before the applier runs.
+     *
+     * @param listener notified of changed members, addresses and incarnations, on the applier thread
+     */
+    public void begin(Membership initial, Consumer<Membership> listener) {
+        onMembership = listener;
+        membership = initial;
+    }
+
+    /** Returns the group's logger. Thread-safe. */
+    public MemberLogger log() {
+        return effects.log();
+    }
+
+    /** Returns the log format of the cluster's dialect. Thread-safe. */
+    public LogFormat format() {
+        return format;
+    }
+
+    /** Returns the membership as of the last applied entry. Thread-safe. */
+    public Membership membership() {
+        return membership;
+    }
+
+    /** Returns the minimum version that the cluster requires as of the last applied entry. Thread-safe. */
+    public CompatibilityVersion required() {
+        return membership.table().required();
+    }
+
+    @Override
+    public void beginEmpty() throws StorageException {
+        snapshots.beginEmpty();
+    }
+
+    @Override
+    public @Nullable Object apply(long index, long term, byte[] data) {
+        return apply(index, term, data, null);
+    }
+
+    @Override
+    public @Nullable Object apply(long index, long term, byte[] data, byte @Nullable [] context) {
+        footprint.beforeEntry(data.length);
+        boolean uncertain = sessions.isExpiryUncertain();
+        long sessionBytes = sessions.bytes();
+        EntryInfo entry = format.entryInfo(index, context);
+        if (SkippedEntryFlag.isIn(context) && format instanceof NativeLogFormat) {
+            skips.inherit(index);
+        }
+        effects.onEntry(term);
+        Object result = applyEntry(
+                entry.withRequiredLevel(required().level())
+                        .withRequiredApplicationVersion(required().application()),
+                data);
+        effects.afterEntry(index);
+        // Hash the entry only after applying it, so that a member that stops at this entry cannot outvote those that
+        // skip it.
+        if (index == lastSkippedIndex) {
+            hash.addSkipped(index, term, data);
+        } else if (uncertain) {
+            hash.addUncertain(index, term, data);
+        } else {
+            hash.add(index, term, data);
+        }
+        skips.appliedTo(index);
+        format.applied(context, result);
+        if (sessions.bytes() != sessionBytes) {
+            onSessions.accept(sessions);
+        }
+        return result;
+    }
+
+    private @Nullable Object applyEntry(EntryInfo entry, byte[] data) {
+        long index = entry.index();
+        EntryEnvelope envelope;
+        try {
+            envelope = format.decode(data);
+        } catch (MalformedException e) {
+            throw Check.fail("entry %d cannot be read: %s", index, e.getMessage());
+        }
+        if (envelope instanceof EntryEnvelope.Command command) {
+            try {
+                return apply(entry, command.payload());
+            } catch (CommandRefusedException e) {
+                return ReplyCallbacks.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage());
+            }
+        }
+        if (envelope instanceof EntryEnvelope.InSession command) {
+            return apply(entry, command);
+        }
+        MemberTable table = membership.table();
+        if (envelope instanceof EntryEnvelope.OfEffects ofEffects) {
+            if (!table.required().covers(ofEffects.needed())) {
+                changed(index, table.withRequired(ofEffects.needed()), membership.configuration());
+            }
+            return effects.apply(entry, data, forEffects);
+        }
+        if (envelope instanceof EntryEnvelope.ReserveId reserve) {
+            long id = table.nextId();
+            LOG.debug("id {} is reserved for {}", Long.toUnsignedString(id), reserve.address());
+            changed(index, table.withReserved(), membership.configuration());
+            return id;
+        }
+        if (envelope instanceof EntryEnvelope.RecordMember update) {
+            changed(
+                    index,
+                    table.withDetails(update.id(), update.address(), update.incarnation()),
+                    membership.configuration());
+            return null;
+        }
+        if (envelope instanceof EntryEnvelope.RequireVersion require) {
+            changed(index, table.withRequired(require.version()), membership.configuration());
+            return null;
+        }
+        if (envelope instanceof EntryEnvelope.OpenSession open) {
+            return sessions.open(index, open.nonce());
+        }
+        if (envelope instanceof EntryEnvelope.CloseSession close) {
+            sessions.close(close.session());
+            if (close.session().index() == MARK_SESSION) {
+                marks.onMark(index, close.session().nonce());
+            }
+            return null;
+        }
+        throw Check.unreachable("unhandled envelope type");
+    }
+
+    /** Applies a session command, unless it is a duplicate of one that was applied before. */
+    private ClientSessionTable.Outcome apply(EntryInfo entry, EntryEnvelope.InSession command) {
+        long index = entry.index();
+        ClientSessionTable.Outcome known = sessions.find(command);
+        if (known != null) {
+            LOG.debug("{}: {} is not applied: {}", index, command, known);
+            return known;
+        }
+        R result;
+        try {
+            result = apply(entry, command.payload());
+        } catch (CommandRefusedException e) {
+            sessions.refused(command, index);
+            return new ClientSessionTable.Outcome.Refused(Failure.Kind.COMMAND_REFUSED, e.getMessage());
+        }
+        recordResult(command, index, result);
+        return new ClientSessionTable.Outcome.Applied(result);
+    }
+
+    /** Records an applied command in its session, even if its result cannot be encoded. */
+    private void recordResult(EntryEnvelope.InSession command, long index, R result) {
+        try {
+            sessions.applied(command, index, ApplicationCodeGuard.call(encodeResult, result));
+        } catch (ApplicationCodeGuard.FailedException e) {
+            if (!(e.thrown() instanceof RuntimeException)) {
+                sessions.appliedWithUnknownSize(command, index);
+            } else if (result == null) {
+                sessions.appliedWithNullResult(command, index);
+                return;
+            } else {
+                sessions.applied(command, index, null);
+            }
+            e.log(log().named("the result of entry " + index + " cannot be encoded; its command is applied"));
+        }
+    }
+
+    private R apply(EntryInfo entry, byte[] payload) {
+        replayedKind.onCommand(entry.index(), payload);
+        effects.beforeCommand(entry);
+        refuseIfSkipped(entry);
+        C command = null;
+        tracker.begin(entry.index());
+        try {
+            command = decode(entry, payload);
+            return effects.run(machine, command, entry);
+        } catch (Throwable thrown) {
+            tracker.threw(command, thrown);
+            throw thrown;
+        } finally {
+            tracker.end();
+        }
+    }
+
+    private void refuseIfSkipped(EntryInfo entry) {
+        if (skips.take(entry.index(), membership.configuration())) {
+            lastSkippedIndex = entry.index();
+            // A session records the refusal, so retries of the command do not reach the state machine either.
+            throw new CommandRefusedException("an operator has skipped the command, at entry " + entry.index());
+        }
+    }
+
+    private final class GuardedCommands implements EffectHandler.Commands<R> {
+        @Override
+        public R apply(EntryInfo entry, byte[] command) {
+            return ReplicatedState.this.apply(entry, command);
+        }
+
+        @Override
+        public <T> T onReturned(EntryInfo entry, Returned message, Supplier<T> code) {
+            refuseIfSkipped(entry);
+            tracker.begin(entry.index());
+            try {
+                return code.get();
+            } catch (Throwable thrown) {
+                tracker.threw(message, thrown);
+                throw thrown;
+            } finally {
+                tracker.end();
+            }
+        }
+    }
+
+    private C decode(EntryInfo entry, byte[] payload) {
+        C command;
+        try {
+            command = commands.decode(payload);
+        } catch (IllegalArgumentException e) {
+            // Stop the member. The proposer was able to encode the command, and skipping it would make this member
+            // diverge.
+            throw new IllegalStateException(
+                    "the command of entry " + entry.index()
+                            + " cannot be decoded; a newer version of the application may have"
+                            + " written it; if so, update this node",
+                    e);
+        }
+        if (LOG.isDebugEnabled()) {
+            String text = ApplicationCodeGuard.format(
+                    () -> formatter != null ? formatter.format(command) : payload.length + " bytes");
+            LOG.debug("apply {}: {}", entry.index(), text);
+        }
+        return command;
+    }
+
+    @Override
+    public void configurationChanged(long index, ConfChangeV2 change, ConfState configuration) {
+        hash.addConfiguration(index, format.changes().encode(change));
+        SortedMap<Long, MemberTable.Details> updates;
+        try {
+            updates = format.memberUpdates(change);
+        } catch (MalformedException e) {
+            throw Check.fail("the configuration change of entry %d cannot be read: %s", index, e.getMessage());
+        }
+        changed(index, membership.table().withConfiguration(configuration, updates), configuration);
+    }
+
+    private void changed(long index, MemberTable table, ConfState configuration) {
+        footprint.beforeConfiguration(configuration);
+        Membership updated = new Membership(index, table, configuration);
+        membership = updated;
+        onMembership.accept(updated);
+    }
+
+    @Override
+    public boolean reserveSnapshot() {
+        return effects.mayPin() && snapshots.mayPin(required()) && pinPermit.tryAcquireForSnapshot();
+    }
+
+    @Override
+    public long firstNeededIndex() {
+        return logHolds.first();
+    }
+
+    @Override
+    public PinnedSnapshot snapshot() {
+        throw Check.unreachable("the node passes the metadata of each snapshot");
+    }
+
+    @Override
+    public PinnedSnapshot snapshot(SnapshotMetadata metadata) {
+        pinPermit.setPinning(true);
+        StateMachine.PinnedState state = guard.pin(() -> snapshots.pin(metadata.index(), required()));
+        pinPermit.setPinning(false);
+        StateMachine.PinnedState pending = effects.pin();
+        SnapshotHeader head = new SnapshotHeader(
+                membership.table(),
+                sessions.pin(),
+                olderMembers ? null : hash.end(),
+                state instanceof StateMachineSnapshotter.PinnedFiles,
+                pending != null);
+        if (stateText != null && LOG.isDebugEnabled()) {
+            LOG.debug("a snapshot is taken: {}", ApplicationCodeGuard.format(stateText));
+        }
+        LongConsumer onWritten = footprint.onPin();
+        return new PinnedSnapshot() {
+            @Override
+            public void writeTo(OutputStream out) throws IOException {
+                format.writeHead(head, out);
+                NonClosingStream body = new NonClosingStream(out);
+                if (pending != null) {
+                    pending.writeTo(body);
+                }
+                guard.write(state, body);
+                onWritten.accept(body.writtenBytes);
+            }
+
+            @Override
+            public long copiedBytes() {
+                return state instanceof StateMachineSnapshotter.PinnedFiles files ? files.copiedBytes() : 0;
+            }
+
+            @Override
+            public void close() {
+                try {
+                    guard.close(state, log());
+                } finally {
+                    pinPermit.release();
+                }
+            }
+        };
+    }
+
+    /**
+     * Pins the data that a verification compares, including the effects. Returns empty if the state machine provides
+     * none.
+     */
+    public Optional<StateMachine.PinnedState> pinDigest() {
+        StateMachine.PinnedState pending = effects.pin();
+        return snapshots.pinDigest(required()).map(state -> pending == null ? state : new WithEffects(pending, state));
+    }
+
+    @Override
+    public long snapshotFileBytes() {
+        return snapshots.fileBytes();
+    }
+
+    @Override
+    public @Nullable String snapshotFault() {
+        return snapshots.fault();
+    }
+
+    @Override
+    public void restore(SnapshotMetadata metadata, InputStream data) throws IOException {
+        // Drop the old sessions first, because a small heap cannot hold them together with the snapshot's. If the
+        // restore fails, the member stops anyway.
+        sessions.restore(ClientSessionTable.none());
+        SnapshotHeader head = format.readHead(data, metadata.confState(), membership.table());
+        Check.that(
+                head.table().matches(metadata.confState()),
+                "the members of the snapshot at %d do not match its configuration",
+                metadata.index());
+        InputStream body = footprint.onRestore(data);
+        effects.restore(head.effects() ? restoreProgress.watch(body) : null);
+        snapshots.restore(
+                metadata.index(),
+                head.checkpoint(),
+                replayedKind.onSnapshot(metadata.index(), restoreProgress.watch(body)));
+        skips.restoredTo(metadata.index());
+        sessions.restore(head.sessions());
+        onSessions.accept(sessions);
+        AppliedEntryHashChain.Point point = head.hash();
+        // Without a hash a new chain starts here, which cannot be compared with chains that started earlier.
+        hash.restore(point == null ? new AppliedEntryHashChain.Point(metadata.index(), metadata.index(), 0) : point);
+        if (stateText != null && LOG.isDebugEnabled()) {
+            LOG.debug("the snapshot at {} is restored: {}", metadata.index(), ApplicationCodeGuard.format(stateText));
+        }
+        changed(metadata.index(), head.table(), metadata.confState());
+    }
+
+    @Override
+    public void end() {
+        snapshots.end();
+    }
+
+    /**
+     * Returns the total number of snapshot bytes that restores have read since startup. May be called from any thread.
+     */
+    public long restoredBytes() {
+        return restoreProgress.bytes();
+    }
+}

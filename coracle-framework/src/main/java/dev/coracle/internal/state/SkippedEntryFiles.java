@@ -1,0 +1,84 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.internal.settings.ClusterEntryId;
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Records the entries that a member skips, as empty files named {@code skip.CLUSTER-INDEX} in its directory. The files
+ * preserve the skips across a recovery, which changes the cluster ID in the setting, and make them visible to a backup
+ * of the stopped member. Older versions ignore the files.
+ */
+public record SkippedEntryFiles(Disk disk, Path directory) {
+    private static final Pattern NAME = Pattern.compile("skip\\.(0|[1-9a-f][0-9a-f]{0,15})-([1-9]\\d{0,17})");
+
+    /** Returns the indexes of all recorded entries, regardless of their cluster ID. */
+    public List<Long> indexes() throws StorageException {
+        return read().stream().map(ClusterEntryId::index).toList();
+    }
+
+    /**
+     * Updates the files to match the configured entries at startup. Entries that a recovery has inherited from an
+     * earlier cluster are kept.
+     *
+     * @param commit the log's commit index, which covers all entries that a recovery has inherited
+     */
+    public void update(List<ClusterEntryId> configured, long clusterId, long commit) throws StorageException {
+        List<ClusterEntryId> recorded = read();
+        try {
+            for (ClusterEntryId entry : recorded) {
+                if (entry.clusterId() == clusterId ? !configured.contains(entry) : entry.index() > commit) {
+                    disk.delete(pathOf(entry));
+                }
+            }
+            for (ClusterEntryId entry : configured) {
+                if (!recorded.contains(entry)) {
+                    if (!disk.exists(directory)) {
+                        disk.createDurably(directory);
+                    }
+                    disk.open(pathOf(entry), Disk.Mode.CREATE_OR_TRUNCATE).close();
+                }
+            }
+            if (!recorded.isEmpty() || !configured.isEmpty()) {
+                disk.syncDirectory(directory);
+            }
+        } catch (IOException e) {
+            throw failure("record", e);
+        }
+    }
+
+    /** Deletes all skip files, such as those left by an earlier member. */
+    public void clear() throws StorageException {
+        update(List.of(), 0, 0);
+    }
+
+    private List<ClusterEntryId> read() throws StorageException {
+        try {
+            return (disk.exists(directory) ? disk.list(directory) : List.<String>of())
+                    .stream()
+                            .map(NAME::matcher)
+                            .filter(Matcher::matches)
+                            .map(name -> new ClusterEntryId(
+                                    Long.parseUnsignedLong(name.group(1), 16), Long.parseLong(name.group(2))))
+                            .toList();
+        } catch (IOException e) {
+            throw failure("list", e);
+        }
+    }
+
+    private Path pathOf(ClusterEntryId entry) {
+        return directory.resolve("skip." + entry.toString().replace(':', '-'));
+    }
+
+    private StorageException failure(String action, IOException cause) {
+        return new StorageException(
+                "cannot " + action + " the skipped entries in " + directory + " (" + cause
+                        + "): check the disk and its permissions",
+                cause);
+    }
+}

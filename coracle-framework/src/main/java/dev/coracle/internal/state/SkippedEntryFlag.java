@@ -1,0 +1,38 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryType;
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The flag that marks an entry whose command an operator has skipped. The flag is one byte in the entry's context,
+ * after the timestamp if there is one. It carries the skip into backups, and to members that never had the setting.
+ * Only the native dialect uses it. Releases up to 4d560711 preserve the flag but ignore it.
+ */
+public final class SkippedEntryFlag {
+    private static final byte FLAG = 'S';
+
+    private SkippedEntryFlag() {}
+
+    static boolean isIn(byte @Nullable [] context) {
+        return context != null && context.length > placeIn(context) && context[placeIn(context)] == FLAG;
+    }
+
+    /** Returns a copy of the entry with the skip flag, or the entry itself if it cannot hold a command. */
+    public static Entry addTo(Entry entry) {
+        if (entry.type() != EntryType.NORMAL || entry.isEmpty()) {
+            return entry;
+        }
+        byte[] context = Objects.requireNonNullElse(entry.context(), new byte[0]);
+        int place = placeIn(context);
+        byte[] flagged = Arrays.copyOf(context, Math.max(context.length, place + 1));
+        flagged[place] = FLAG;
+        return new Entry(entry.term(), entry.index(), entry.type(), entry.data(), flagged);
+    }
+
+    private static int placeIn(byte[] context) {
+        return context.length < Long.BYTES ? 0 : Long.BYTES;
+    }
+}

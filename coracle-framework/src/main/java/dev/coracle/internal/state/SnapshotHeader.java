@@ -1,0 +1,190 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The header that precedes the application's state in a snapshot: a magic number, a version, and the framework's
+ * replicated state in length-prefixed sections.
+ *
+ * <p>Version 1 has only the member table. It is written whenever there is nothing else, so that releases without
+ * sessions can read it. Version 2 adds the sessions and the hash. Version 3 has the same sections, and marks a
+ * checkpoint. Versions 4 and 5 correspond to 2 and 3 for a group with effects, which follow the header as
+ * {@link ChunkedSection}.
+ *
+ * @param table the member table
+ * @param sessions the client sessions
+ * @param hash the rolling hash, or null if the snapshot has none
+ * @param checkpoint whether a list of files follows instead of a state written by the application
+ * @param effects whether the group's effects come between the header and the state
+ */
+public record SnapshotHeader(
+        MemberTable table,
+        ClientSessionTable.Pinned sessions,
+        AppliedEntryHashChain.@Nullable Point hash,
+        boolean checkpoint,
+        boolean effects) {
+    /** The size of the magic and the version. */
+    public static final int PREFIX_BYTES = Long.BYTES + Integer.BYTES;
+
+    /** The number of sections in every header version except 1. */
+    public static final int SECTIONS = 3;
+
+    /** The magic number that starts a snapshot, which is "CoraSnap" in ASCII. */
+    private static final long MAGIC = 0x43_6f_72_61_53_6e_61_70L;
+
+    private static final int CHECKPOINT_VERSION = 3;
+    private static final int EFFECTS_VERSION = 4;
+    private static final int LAST_VERSION = 5;
+
+    private static final int MAX_BYTES = 64 << 20;
+
+    /** Creates the header of a snapshot that has no effects and is not a checkpoint. */
+    public SnapshotHeader(
+            MemberTable table, ClientSessionTable.Pinned sessions, AppliedEntryHashChain.@Nullable Point hash) {
+        this(table, sessions, hash, false);
+    }
+
+    /** Creates the header of a snapshot that has no effects. */
+    public SnapshotHeader(
+            MemberTable table,
+            ClientSessionTable.Pinned sessions,
+            AppliedEntryHashChain.@Nullable Point hash,
+            boolean checkpoint) {
+        this(table, sessions, hash, checkpoint, false);
+    }
+
+    /** Returns whether a snapshot is a checkpoint, given its first {@link #PREFIX_BYTES} bytes. */
+    public static boolean isOfCheckpoint(byte[] prefix) {
+        ByteBuffer in = ByteBuffer.wrap(prefix);
+        return in.getLong() == MAGIC && isOfCheckpoint(in.getInt());
+    }
+
+    private static boolean isOfCheckpoint(int version) {
+        return version == CHECKPOINT_VERSION || version == LAST_VERSION;
+    }
+
+    /** Returns whether a checkpoint has effects, given its first {@link #PREFIX_BYTES} bytes. */
+    public static boolean hasEffects(byte[] prefix) {
+        return ByteBuffer.wrap(prefix).getInt(Long.BYTES) >= EFFECTS_VERSION;
+    }
+
+    /** Returns a copy with a different member table. */
+    public SnapshotHeader with(MemberTable members) {
+        return new SnapshotHeader(members, sessions, hash, checkpoint, effects);
+    }
+
+    /**
+     * Copies a snapshot up to the end of its member table, and raises the required version there.
+     *
+     * @return the number of bytes that were read
+     */
+    public static long copyRequiring(InputStream in, CompatibilityVersion required, OutputStream out)
+            throws IOException {
+        out.write(in.readNBytes(PREFIX_BYTES));
+        byte[] table = readSection("member table", in);
+        try {
+            writeSection(MemberTable.decode(table).withRequired(required).encode(), new DataOutputStream(out));
+        } catch (MalformedException e) {
+            throw new IOException("the snapshot's member table cannot be read: " + e.getMessage(), e);
+        }
+        return (long) PREFIX_BYTES + Integer.BYTES + table.length;
+    }
+
+    /** Returns the version to write, which is the lowest that can represent this header. */
+    public int version() {
+        if (effects) {
+            return checkpoint ? LAST_VERSION : EFFECTS_VERSION;
+        }
+        if (checkpoint) {
+            return CHECKPOINT_VERSION;
+        }
+        return sessions.isEmpty() && hash == null ? 1 : 2;
+    }
+
+    public void write(OutputStream out) throws IOException {
+        DataOutputStream data = new DataOutputStream(new BufferedOutputStream(out));
+        data.writeLong(MAGIC);
+        data.writeInt(version());
+        writeSection(table.encode(), data);
+        if (version() == 1) {
+            data.flush();
+            return;
+        }
+        DataOutputStream counter = new DataOutputStream(OutputStream.nullOutputStream());
+        sessions.write(counter);
+        data.writeInt(counter.size());
+        sessions.write(data);
+        ByteWriter chain = new ByteWriter();
+        if (hash != null) {
+            hash.write(chain);
+        }
+        writeSection(chain.toByteArray(), data);
+        data.flush();
+    }
+
+    private static void writeSection(byte[] bytes, DataOutputStream data) throws IOException {
+        data.writeInt(bytes.length);
+        data.write(bytes);
+    }
+
+    /** Reads the header, and leaves the stream at the start of the effects or of the application's state. */
+    public static SnapshotHeader read(InputStream in) throws IOException {
+        DataInputStream data = new DataInputStream(in);
+        long magic = data.readLong();
+        if (magic != MAGIC) {
+            throw new IOException("the snapshot begins with " + Long.toHexString(magic) + " and not with "
+                    + Long.toHexString(MAGIC) + ": the framework did not write it");
+        }
+        int version = data.readInt();
+        if (version < 1 || version > LAST_VERSION) {
+            throw new IOException("the snapshot's version " + version + " is not known here, update this node");
+        }
+        String section = "member table";
+        try {
+            MemberTable table = MemberTable.decode(readSection(section, data));
+            section = "sessions";
+            ClientSessionTable.Pinned sessions = version == 1
+                    ? ClientSessionTable.none()
+                    : ClientSessionTable.decode(new SectionReader(section, data));
+            section = "hash";
+            byte[] hash = version == 1 ? new byte[0] : readSection(section, data);
+            return new SnapshotHeader(
+                    table,
+                    sessions,
+                    hash.length == 0 ? null : point(hash),
+                    isOfCheckpoint(version),
+                    version >= EFFECTS_VERSION);
+        } catch (MalformedException e) {
+            throw new IOException("the snapshot's " + section + " cannot be read: " + e.getMessage(), e);
+        }
+    }
+
+    private static AppliedEntryHashChain.Point point(byte[] bytes) throws MalformedException {
+        ByteReader in = new ByteReader(bytes);
+        AppliedEntryHashChain.Point point = AppliedEntryHashChain.Point.read(in);
+        in.end("hash");
+        return point;
+    }
+
+    public static void requireSectionSize(String section, int length) throws IOException {
+        if (length < 0 || length > MAX_BYTES) {
+            throw new IOException(
+                    "the snapshot's " + section + " of " + length + " bytes must have at most " + MAX_BYTES + " bytes");
+        }
+    }
+
+    public static byte[] readSection(String section, InputStream data) throws IOException {
+        return new SectionReader(section, data).next(MAX_BYTES);
+    }
+}

@@ -1,0 +1,101 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.StateMachine;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the application's state to snapshots, after the header, and restores it from them. Methods are called on the
+ * applier thread unless stated otherwise.
+ */
+public interface StateMachineSnapshotter {
+    /** A pinned checkpoint, which writes only the list of its files to the snapshot. */
+    interface PinnedFiles extends StateMachine.PinnedState {
+        /** Returns the total size of the files that were copied rather than hard-linked. */
+        long copiedBytes();
+    }
+
+    /**
+     * Signals that a pinned state cannot be written for a reason that Coracle has determined, rather than because the
+     * state machine threw an exception.
+     */
+    final class UnavailableException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        public UnavailableException(String reason) {
+            super(reason);
+        }
+    }
+
+    /** Returns the implementation for a state machine that writes its whole state to a stream. */
+    static StateMachineSnapshotter ofStreams(StateMachine<?, ?> machine) {
+        return new StateMachineSnapshotter() {
+            @Override
+            public StateMachine.PinnedState pin(long index, CompatibilityVersion required) {
+                return machine.snapshot();
+            }
+
+            @Override
+            public Optional<StateMachine.PinnedState> pinDigest(CompatibilityVersion required) {
+                return Optional.of(Objects.requireNonNull(machine.snapshot(), "snapshot() returned null"));
+            }
+
+            @Override
+            public void restore(long index, boolean checkpoint, InputStream data) throws IOException {
+                if (checkpoint) {
+                    throw new IOException("it is a checkpoint of a DiskStateMachine, and this state machine is none");
+                }
+                machine.restore(data);
+            }
+        };
+    }
+
+    /** Initializes an empty state. Called at startup if there is no snapshot to restore. */
+    default void beginEmpty() throws StorageException {}
+
+    /** Returns whether {@link #pin} may be called now. If not, the snapshot is postponed. Thread-safe. */
+    default boolean mayPin(CompatibilityVersion required) {
+        return true;
+    }
+
+    /** Pins the state at an index, in a format that members with the {@code required} version can read. */
+    StateMachine.PinnedState pin(long index, CompatibilityVersion required);
+
+    /** Pins the data that a verification compares. Returns empty if the state machine provides none. */
+    Optional<StateMachine.PinnedState> pinDigest(CompatibilityVersion required);
+
+    /**
+     * Replaces the state with a snapshot's data. {@code checkpoint} is true if the data was written by
+     * {@link PinnedFiles}.
+     */
+    void restore(long index, boolean checkpoint, InputStream data) throws IOException;
+
+    /** Returns the size of the last checkpoint. Thread-safe. */
+    default long fileBytes() {
+        return 0;
+    }
+
+    /**
+     * Returns the reason why no snapshot, not even a new one, can be sent, or null if snapshots can be sent.
+     * Thread-safe.
+     */
+    default @Nullable String fault() {
+        return null;
+    }
+
+    /** Closes the state machine when the member stops. This is the last call, and it does not throw. */
+    default void end() {}
+
+    /**
+     * Returns a future that completes when the state machine can no longer write to the data directory. Thread-safe.
+     */
+    default CompletableFuture<?> filesReleased() {
+        return CompletableFuture.completedFuture(true);
+    }
+}

@@ -1,0 +1,46 @@
+package dev.coracle.internal.status;
+
+import dev.coracle.node.text.Phrase;
+import java.util.List;
+
+/**
+ * Classifies the warnings and unready reasons of members and replicas by their text, the only form in which all
+ * releases report faults.
+ */
+public final class WarningClassifier {
+    private WarningClassifier() {}
+
+    /** Returns whether the warnings say that the state machine or the disk hangs. */
+    public static boolean hangs(List<String> warnings) {
+        return warnings.stream().anyMatch(Phrase.HANGS::isIn);
+    }
+
+    /** Returns whether the warnings say that the disk hangs or is full, so that no new entries are stored. */
+    public static boolean storesNothing(List<String> warnings) {
+        return warnings.stream()
+                .anyMatch(warning -> Phrase.DISK_HANGS.begins(warning) || warning.equals(Phrase.DISK_FULL.words()));
+    }
+
+    /** Returns whether a member is unready because it knows no leader, or no longer hears from its leader. */
+    public static boolean hearsNoLeader(String unreadyReason) {
+        return Phrase.NO_LEADER.begins(unreadyReason);
+    }
+
+    /** Returns whether a host is unready only because of its groups. */
+    static boolean waitsForReplica(String unreadyReason) {
+        return Phrase.REPLICA.begins(unreadyReason);
+    }
+
+    /** Returns whether the warnings say that a learner is waiting to be promoted. */
+    static boolean awaitsVote(List<String> warnings) {
+        return warnings.stream().anyMatch(Phrase.AWAITS_VOTE::isIn);
+    }
+
+    /**
+     * Rewords a replica's warning for its host's status, so that status pages do not conclude that the whole host
+     * hangs.
+     */
+    public static String ofReplica(String text) {
+        return text.replace(Phrase.HANGS.words(), " hangs; ");
+    }
+}

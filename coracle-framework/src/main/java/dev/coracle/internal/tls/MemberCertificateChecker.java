@@ -1,0 +1,175 @@
+package dev.coracle.internal.tls;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.node.Clock;
+import dev.coracle.node.transport.HostPort;
+import dev.coracle.transport.grpc.Verdict;
+import io.grpc.ChannelCredentials;
+import io.grpc.ServerCredentials;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks a member's own certificate as its peers would. Problems cause only warnings, because the peers may trust other
+ * authorities, and a running member recovers as soon as its files are renewed.
+ */
+public final class MemberCertificateChecker {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+    private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final Duration MAX_NOTICE = Duration.ofDays(30);
+
+    // Extended key usages (RFC 5280 §4.2.1.12).
+    private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
+    private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+    private static final String ANY_USAGE = "2.5.29.37.0";
+
+    private final CredentialsView server;
+    private final CredentialsView client;
+    private final boolean encrypted;
+    private final boolean roles;
+    private final Clock clock;
+
+    private volatile List<String> warnings = List.of();
+    private volatile @Nullable Instant expiry;
+    private Set<String> logged = Set.of();
+
+    /**
+     * Creates the checker, and immediately runs the checks that do not depend on the member's address, so that the log
+     * explains a failing join.
+     */
+    public MemberCertificateChecker(
+            @Nullable ServerCredentials server, @Nullable ChannelCredentials channel, boolean roles, Clock clock) {
+        this.server = CredentialsView.of(server);
+        this.roles = roles;
+        this.clock = clock;
+        client = CredentialsView.of(channel);
+        encrypted = server != null;
+        if (encrypted) {
+            check(0, "");
+        }
+    }
+
+    /** Checks the certificate now and then periodically, because it may be replaced or expire. */
+    public void watch(long id, String address, World.Worker worker) {
+        if (encrypted) {
+            check(id, address);
+            worker.schedule(() -> watch(id, address, worker), PERIOD_NANOS);
+        }
+    }
+
+    public List<String> warnings() {
+        return warnings;
+    }
+
+    public Optional<Instant> expiry() {
+        return Optional.ofNullable(expiry);
+    }
+
+    /** Updates the warnings and logs the new ones. {@code address} is empty until the member's address is known. */
+    void check(long id, String address) {
+        Set<String> found = new LinkedHashSet<>();
+        List<X509Certificate> served = checkChain(server.chain(), client.authorities(), found);
+        List<X509Certificate> shown = checkChain(client.chain(), server.authorities(), found);
+        if (!served.isEmpty()) {
+            X509Certificate own = served.get(0);
+            checkUsage(own, SERVER_AUTH, "serverAuth", found);
+            if (!address.isEmpty()
+                    && !HostNameMatcher.serves(
+                            own, HostPort.parse(address, "address").host())) {
+                found.add(CertificateChains.describe(own) + " does not name the host of " + address
+                        + ", so callers refuse it: add the host to its alternative names "
+                        + CertificateRoles.of(own).names());
+            }
+        }
+        if (!shown.isEmpty()) {
+            checkUsage(shown.get(0), CLIENT_AUTH, "clientAuth", found);
+            Verdict verdict = CertificateRoles.of(shown, server::authorities).maySpeakAs(id, address);
+            if (roles && !verdict.isAccepted()) {
+                found.add("other members refuse this one, because " + verdict.text());
+            }
+        }
+        log(found, List.of(served, shown));
+        ReloadableCredentials reloadable = server.reloadable();
+        if (reloadable != null) {
+            found.addAll(reloadable.warnings());
+        }
+        expiry = Stream.concat(served.stream(), shown.stream())
+                .map(CertificateChains::end)
+                .min(Comparator.naturalOrder())
+                .orElse(null);
+        warnings = List.copyOf(found);
+    }
+
+    /**
+     * Logs the problems that have not been logged yet. CA:TRUE is logged but not reported as a warning, because it
+     * breaks nothing, and any warning makes {@code cluster status} fail, also in older versions.
+     */
+    private void log(Set<String> found, List<List<X509Certificate>> paths) {
+        Set<String> lines = new LinkedHashSet<>(found);
+        for (List<X509Certificate> path : paths) {
+            if (path.size() > 1 && path.get(0).getBasicConstraints() >= 0) {
+                lines.add(CertificateChains.describe(path.get(0))
+                        + " has CA:TRUE, so its key can sign other certificates:"
+                        + " issue it again with basicConstraints=critical,CA:FALSE");
+            }
+        }
+        lines.stream().filter(line -> !logged.contains(line)).forEach(LOG::warn);
+        logged = lines;
+    }
+
+    /** Checks dates and signers, and returns the path to the authority. */
+    private List<X509Certificate> checkChain(
+            List<X509Certificate> chain, List<X509Certificate> authorities, Set<String> found) {
+        List<X509Certificate> path = CertificateChains.path(chain, authorities);
+        Instant now = Instant.ofEpochMilli(clock.timeMillis());
+        CertificateChains.invalidDates(path, now)
+                .ifPresent(text -> found.add(text + ": replace it, or correct the clock"));
+        for (X509Certificate link : path) {
+            if (expiresSoon(link, now)) {
+                found.add(CertificateChains.describe(link) + " expires at " + CertificateChains.end(link)
+                        + ": renew it before then");
+            }
+        }
+        if (!path.isEmpty() && !authorities.isEmpty()) {
+            CertificateChains.missingAuthority(path, authorities)
+                    .ifPresent(text -> found.add(text + ": add the authority, or the intermediate certificates"));
+        }
+        return path;
+    }
+
+    /**
+     * Returns whether a certificate has at most 30 days and at most a quarter of its lifetime left. cert-manager and
+     * ACME clients renew when a third is left, and an earlier warning would needlessly fail {@code cluster status}.
+     */
+    private static boolean expiresSoon(X509Certificate certificate, Instant now) {
+        Duration left = Duration.between(now, CertificateChains.end(certificate));
+        Duration quarter = Duration.between(CertificateChains.start(certificate), CertificateChains.end(certificate))
+                .dividedBy(4);
+        return !left.isNegative() && left.compareTo(MAX_NOTICE) <= 0 && left.compareTo(quarter) <= 0;
+    }
+
+    private static void checkUsage(X509Certificate certificate, String usage, String name, Set<String> found) {
+        try {
+            List<String> usages = certificate.getExtendedKeyUsage();
+            if (usages != null && !usages.contains(usage) && !usages.contains(ANY_USAGE)) {
+                found.add(CertificateChains.describe(certificate) + " lacks the extended key usage " + name
+                        + ": a member needs serverAuth and clientAuth");
+            }
+        } catch (CertificateParsingException e) {
+            found.add(CertificateChains.describe(certificate) + " has a damaged extended key usage: issue it again");
+        }
+    }
+}

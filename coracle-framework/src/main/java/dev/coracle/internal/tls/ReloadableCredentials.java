@@ -1,0 +1,186 @@
+package dev.coracle.internal.tls;
+
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.node.Clock;
+import io.grpc.ChannelCredentials;
+import io.grpc.ServerCredentials;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.TlsServerCredentials;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A private key with its certificate, and the trusted certificate authorities. Both can be replaced while they are in
+ * use. Thread-safe.
+ */
+public final class ReloadableCredentials {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private final Clock clock;
+    private X509ExtendedKeyManager keys;
+
+    /**
+     * The most recently loaded keys. They are not used while their certificate is outside its validity period and the
+     * current certificate is still valid.
+     */
+    private X509ExtendedKeyManager offeredKeys;
+
+    private volatile X509ExtendedTrustManager trust;
+    private final AtomicLong withdrawals = new AtomicLong();
+    private final AtomicLong signerChanges = new AtomicLong();
+    private boolean trustRefused;
+    private List<String> readErrors = List.of();
+    private List<String> logged = List.of();
+
+    /**
+     * A hook that runs before each use of the credentials. It runs without this object's lock, and may supply new keys
+     * and authorities.
+     */
+    private volatile Runnable beforeUse = () -> {};
+
+    public ReloadableCredentials(X509ExtendedKeyManager keys, X509ExtendedTrustManager trust, Clock clock) {
+        this.keys = keys;
+        this.trust = trust;
+        this.clock = clock;
+        offeredKeys = keys;
+    }
+
+    void beforeUse(Runnable action) {
+        beforeUse = action;
+    }
+
+    public ServerCredentials server() {
+        return TlsServerCredentials.newBuilder()
+                .keyManager(new ReloadingKeyManager(this::useKeys))
+                .trustManager(new ReloadingTrustManager(this, false))
+                .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
+                .build();
+    }
+
+    /**
+     * Returns credentials for outgoing connections. If {@code roles} is true, they refuse servers whose certificate was
+     * signed by a member or client.
+     */
+    public ChannelCredentials channel(boolean roles) {
+        return TlsChannelCredentials.newBuilder()
+                .keyManager(new ReloadingKeyManager(this::useKeys))
+                .trustManager(new ReloadingTrustManager(this, roles))
+                .build();
+    }
+
+    /**
+     * Replaces the keys as soon as the new certificate is within its validity period, or the current certificate no
+     * longer is.
+     */
+    public synchronized void offer(X509ExtendedKeyManager newKeys) {
+        offeredKeys = newKeys;
+        keys();
+    }
+
+    /** Replaces the trusted authorities, unless all new ones have expired while a current one is still valid. */
+    public synchronized void offer(X509ExtendedTrustManager newTrust) {
+        List<X509Certificate> before = authorities();
+        List<X509Certificate> after = List.of(newTrust.getAcceptedIssuers());
+        trustRefused = allExpired(after) && !allExpired(before);
+        if (!trustRefused) {
+            trust = newTrust;
+            if (!after.containsAll(before)) {
+                withdrawals.incrementAndGet();
+            }
+        }
+    }
+
+    private boolean allExpired(List<X509Certificate> certificates) {
+        return certificates.stream().map(CertificateChains::end).allMatch(now()::isAfter);
+    }
+
+    private X509ExtendedKeyManager useKeys() {
+        beforeUse.run();
+        return keys();
+    }
+
+    synchronized X509ExtendedKeyManager keys() {
+        if (!keys.equals(offeredKeys)
+                && (invalidDates(offeredKeys).isEmpty() || invalidDates(keys).isPresent())) {
+            if (!signers(keys).equals(signers(offeredKeys))) {
+                signerChanges.incrementAndGet();
+            }
+            keys = offeredKeys;
+        }
+        return keys;
+    }
+
+    /** Returns the signers of a key manager's certificate, or the certificate itself if no signer is known. */
+    private List<X509Certificate> signers(X509ExtendedKeyManager manager) {
+        List<X509Certificate> path =
+                CertificateChains.path(CertificateChains.presentedBy(manager, false), authorities());
+        return path.size() > 1 ? path.subList(1, path.size()) : path;
+    }
+
+    private Optional<String> invalidDates(X509ExtendedKeyManager manager) {
+        List<X509Certificate> path =
+                CertificateChains.path(CertificateChains.presentedBy(manager, true), authorities());
+        // Skip the trusted authority, whose validity period the JDK ignores.
+        boolean signed = path.size() > 1 && authorities().contains(path.get(path.size() - 1));
+        return CertificateChains.invalidDates(signed ? path.subList(0, path.size() - 1) : path, now());
+    }
+
+    X509ExtendedTrustManager trust() {
+        beforeUse.run();
+        return trust;
+    }
+
+    List<X509Certificate> authorities() {
+        return List.of(trust.getAcceptedIssuers());
+    }
+
+    long withdrawals() {
+        beforeUse.run();
+        return withdrawals.get();
+    }
+
+    long signerChanges() {
+        return signerChanges.get();
+    }
+
+    Instant now() {
+        return Instant.ofEpochMilli(clock.timeMillis());
+    }
+
+    /**
+     * Records and logs the outcome of a reload. {@code errors} explains why any keys or authorities could not be
+     * loaded.
+     */
+    public synchronized void reloaded(List<String> errors) {
+        readErrors = errors;
+        List<String> warnings = warnings();
+        if (warnings.isEmpty()) {
+            LOG.info("the certificates were reloaded");
+        } else if (!warnings.equals(logged)) {
+            warnings.forEach(LOG::warn);
+        }
+        logged = warnings;
+    }
+
+    /** Returns the reasons why the newest certificates are not in use, or an empty list if they are. */
+    synchronized List<String> warnings() {
+        List<String> reasons = new ArrayList<>(readErrors);
+        if (!keys().equals(offeredKeys)) {
+            invalidDates(offeredKeys).ifPresent(reasons::add);
+        }
+        if (trustRefused) {
+            reasons.add("all new authorities have expired");
+        }
+        return reasons.stream()
+                .map(reason -> "a reload failed, so the previous certificates stay in use: " + reason)
+                .toList();
+    }
+}

@@ -1,0 +1,275 @@
+package dev.coracle.internal.verify;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.SessionId;
+import dev.coracle.Verification;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.command.CloseSessionTask;
+import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.HangingPinDetector;
+import dev.coracle.internal.rpc.ReceiverIdCheck;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.transport.grpc.CallException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Verifies that all members have the same state. Running on a member or a client, it prepares each member, appends a
+ * marker entry at which they all pin their state, and polls for the digests. The marker entry closes a session that
+ * cannot exist, so leaders of older releases accept it and their members apply it without effect.
+ *
+ * <p>If pinning hangs, the marker entry would hang all members simultaneously. One member therefore tries pinning
+ * first.
+ */
+public final class ClusterStateVerifier {
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private final LeaderRoute route;
+    private final Caller caller;
+    private final @Nullable LocalStateDigester local;
+    private final long clusterId;
+    private final long deadlineNanos;
+    /**
+     * The timeout for committing the marker entry, and for a member that is unresponsive or has not reached that entry.
+     * It leaves time for the later steps.
+     */
+    private final long patienceNanos;
+    /** Identifies this verification. The value only needs to differ from those of other verifications. */
+    private final long nonce;
+
+    /**
+     * Prepares a verification.
+     *
+     * @param local the verifying member's own digest service, or null on a client
+     * @param clusterId the ID of the cluster to call, as for {@link RpcCalls#send}
+     */
+    public ClusterStateVerifier(
+            PendingRequestTracker requests,
+            Caller caller,
+            @Nullable LocalStateDigester local,
+            long clusterId,
+            long deadlineNanos) {
+        this.route = requests.route();
+        this.caller = caller;
+        this.local = local;
+        this.clusterId = clusterId;
+        this.deadlineNanos = deadlineNanos;
+        this.patienceNanos = Math.min(requests.deadline(requests.timeout()) - route.nanoTime(), leftNanos() / 2);
+        this.nonce = route.nanoTime();
+    }
+
+    /**
+     * Runs the verification. {@code reply} fails only if the marker entry cannot be committed, or if the local member
+     * or client stops. Other problems are reported in the result.
+     */
+    public void run(List<Member> members, Reply<Verification> reply) {
+        Consumer<Map<Long, DigestReply>> report = replies -> {
+            if (route.hasStopped()) {
+                reply.failed(route.notRunning());
+            } else {
+                reply.done(DigestComparison.of(replies));
+            }
+        };
+        List<Member> candidates = members.stream()
+                .filter(member -> members.size() > 1)
+                .sorted(Comparator.comparing(member -> member.role() == Member.Role.LEADER))
+                .toList();
+        Consumer<String> refuse = reason -> {
+            Map<Long, DigestReply> replies = MemberIds.byId();
+            members.forEach(member -> replies.put(member.id(), DigestReply.failed(reason)));
+            report.accept(replies);
+        };
+        var unused = new HangingPinDetector(caller, clusterId, route::schedule, patienceNanos / 2)
+                .find(candidates)
+                .thenAccept(hanging -> hanging.map(HangingPinDetector::describe)
+                        .ifPresentOrElse(
+                                refuse, () -> tryPin(candidates, () -> compare(members, report, reply), refuse)));
+    }
+
+    /**
+     * Asks one candidate to pin its state as a trial. Skips candidates that are down, stuck in other code, or running
+     * an older version.
+     */
+    private void tryPin(List<Member> candidates, Runnable next, Consumer<String> onSilence) {
+        if (candidates.isEmpty()) {
+            next.run();
+            return;
+        }
+        Member member = candidates.get(0);
+        Runnable tryOthers = () -> tryPin(candidates.subList(1, candidates.size()), next, onSilence);
+        long startNanos = Math.max(1, patienceNanos / 8);
+        byte[] probe = RpcCalls.awaitAppliedRequest(member.id(), 0, startNanos);
+        var unused = RpcCalls.send(
+                        caller,
+                        clusterId,
+                        member.address(),
+                        CallKind.AWAIT_APPLIED,
+                        probe,
+                        Duration.ofNanos(startNanos))
+                .whenComplete((responds, stuck) -> {
+                    if (stuck != null) {
+                        tryOthers.run();
+                        return;
+                    }
+                    byte[] request = ReceiverIdCheck.append(new ByteWriter().int64(startNanos), member.id());
+                    Duration timeout = Duration.ofNanos(Math.max(1, leftNanos() / 2));
+                    var unusedTrial = RpcCalls.send(
+                                    caller, clusterId, member.address(), CallKind.TRY_PIN, request, timeout)
+                            .whenComplete((answer, error) -> {
+                                if (error == null) {
+                                    next.run();
+                                } else if (RpcCalls.failure(error, member.id()).certainty()
+                                        == Failure.Certainty.UNKNOWN) {
+                                    onSilence.accept(MemberIds.nameOf(member.id())
+                                            + " was the first to pin its state, and has not returned; "
+                                            + "other members might hang too: "
+                                            + RpcCalls.text(error));
+                                } else {
+                                    tryOthers.run();
+                                }
+                            });
+                });
+    }
+
+    private void compare(List<Member> members, Consumer<Map<Long, DigestReply>> report, Reply<Verification> reply) {
+        prepare(members, route.nanoTime() + patienceNanos / 2, prepared -> {
+            if (prepared.values().stream().allMatch(one -> one.stage() == DigestReply.Stage.FAILED)) {
+                report.accept(prepared);
+                return;
+            }
+            Reply<VoidResult> collect = ReplyCallbacks.onDone(
+                    reply,
+                    done -> askAll(
+                            members,
+                            member -> {
+                                CompletableFuture<DigestReply> result = new CompletableFuture<>();
+                                onReply(
+                                        member,
+                                        Objects.requireNonNull(prepared.get(member.id())),
+                                        route.nanoTime(),
+                                        result);
+                                return result;
+                            },
+                            report));
+            CloseSessionTask mark = new CloseSessionTask(new SessionId(ReplicatedState.MARK_SESSION, nonce));
+            new RetryingRequest<>(route, mark, route.nanoTime() + Math.min(patienceNanos, leftNanos()), collect)
+                    .begin();
+        });
+    }
+
+    /**
+     * Tells each member to expect the marker entry, and waits until {@code untilNanos} for any snapshots in progress to
+     * finish.
+     */
+    private void prepare(List<Member> members, long untilNanos, Consumer<Map<Long, DigestReply>> next) {
+        askAll(members, member -> ask(member, true).exceptionally(ClusterStateVerifier::failure), prepared -> {
+            if (prepared.containsValue(DigestReply.WRITING)
+                    && !route.hasStopped()
+                    && untilNanos - route.nanoTime() > POLL_NANOS) {
+                route.schedule(() -> prepare(members, untilNanos, next), POLL_NANOS);
+            } else {
+                next.accept(prepared);
+            }
+        });
+    }
+
+    private static void askAll(
+            List<Member> members,
+            Function<Member, CompletableFuture<DigestReply>> ask,
+            Consumer<Map<Long, DigestReply>> next) {
+        Map<Long, DigestReply> replies = Collections.synchronizedMap(MemberIds.byId());
+        var unused = CompletableFuture.allOf(members.stream()
+                        .map(member -> ask.apply(member).thenAccept(reply -> replies.put(member.id(), reply)))
+                        .toArray(CompletableFuture[]::new))
+                .thenRun(() -> next.accept(replies));
+    }
+
+    /**
+     * Completes {@code result} with a member's final response, or polls the member again.
+     *
+     * @param sinceNanos the time at which the marker entry was committed, or the member was last seen writing
+     */
+    private void onReply(Member member, DigestReply reply, long sinceNanos, CompletableFuture<DigestReply> result) {
+        switch (reply.stage()) {
+            case DONE, FAILED -> result.complete(reply);
+            case WRITING ->
+                poll(
+                        member,
+                        DigestReply.failed("it has not written its snapshot in time; raise the timeout"),
+                        route.nanoTime(),
+                        result);
+            case WAITING ->
+                poll(
+                        member,
+                        DigestReply.failed("it is behind, or has caught up by a snapshot; try again"),
+                        sinceNanos,
+                        result);
+        }
+    }
+
+    /** Polls a member again after a delay, or completes {@code result} with {@code otherwise} if the time is up. */
+    private void poll(Member member, DigestReply otherwise, long sinceNanos, CompletableFuture<DigestReply> result) {
+        if (route.hasStopped() || leftNanos() <= 2 * POLL_NANOS || route.nanoTime() - sinceNanos > patienceNanos) {
+            result.complete(otherwise);
+            return;
+        }
+        route.schedule(
+                () -> {
+                    var unused = ask(member, false).whenComplete((reply, error) -> {
+                        if (error == null) {
+                            onReply(member, reply, sinceNanos, result);
+                        } else {
+                            poll(member, failure(error), sinceNanos, result);
+                        }
+                    });
+                },
+                POLL_NANOS);
+    }
+
+    private CompletableFuture<DigestReply> ask(Member member, boolean prepare) {
+        DigestRequest request = new DigestRequest(member.id(), nonce, prepare, leftNanos());
+        if (local != null && local.id() == member.id()) {
+            return CompletableFuture.completedFuture(local.answer(request));
+        }
+        Duration timeout = Duration.ofNanos(Math.max(1, Math.min(patienceNanos / 2, request.leftNanos())));
+        return RpcCalls.send(caller, clusterId, member.address(), CallKind.DIGEST, request.encode(), timeout)
+                .thenApply(RpcCalls.decoding(member.address(), DigestReply::decode));
+    }
+
+    private static DigestReply failure(Throwable error) {
+        String text = RpcCalls.text(error);
+        if (!RpcCalls.is(CallException.Kind.REFUSED, error)) {
+            return DigestReply.failed("it does not answer: " + text);
+        }
+        if (RpcCalls.isOtherCluster(error)) {
+            return DigestReply.failed("its replica does not run at its address");
+        }
+        boolean older =
+                RpcCalls.isUnknownKind(CallKind.DIGEST, text) || RefusalPhrase.NOT_A_MEMBERS_CERTIFICATE.isIn(text);
+        return DigestReply.failed(older ? "it runs an older version of Coracle" : "it refuses: " + text);
+    }
+
+    private long leftNanos() {
+        return deadlineNanos - route.nanoTime();
+    }
+}

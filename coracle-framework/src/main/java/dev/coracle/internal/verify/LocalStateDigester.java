@@ -1,0 +1,273 @@
+package dev.coracle.internal.verify;
+
+import dev.coracle.StateMachine;
+import dev.coracle.World;
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.CommandTracker;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.StateMachineSnapshotter;
+import dev.coracle.internal.state.StatePinPermit;
+import java.util.ConcurrentModificationException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs one member's part of a verification: pins the state when the expected marker entry is applied, and hashes it
+ * on a worker thread. Other marker entries, such as those replayed after a restart, are ignored. A new verification
+ * replaces the previous one. Thread-safe.
+ *
+ * <p>A snapshot that is not properly pinned could be wrong in the same way on all members. To detect this, the members
+ * write their snapshots at different times within an election timeout, so their digests differ if later commands leak
+ * in.
+ */
+public final class LocalStateDigester {
+    private static final int CLOSE_WAIT_SECONDS = 5;
+
+    /**
+     * The maximum number of election timeouts for which regular snapshots are deferred while the marker entry is
+     * awaited. The verifier may be gone, or committing the entry may itself require a snapshot.
+     */
+    private static final int DEFERRAL_ELECTION_TIMEOUTS = 3;
+
+    private final long id;
+    private final MemberLogger log;
+    private final Supplier<Optional<StateMachine.PinnedState>> pins;
+    private final StatePinPermit permit;
+    private final Supplier<Membership> membership;
+    private final CommandTracker commands;
+    private final World.Worker worker;
+    private final MemberTiming timing;
+
+    /** The lock that is held while the worker writes a pinned state. */
+    private final ReentrantLock writing = new ReentrantLock();
+
+    private volatile @Nullable Job current;
+    /**
+     * The pinned state that is waiting to be written. The thread that removes the state must close it and release the
+     * permit.
+     */
+    private final AtomicReference<StateMachine.@Nullable PinnedState> pinned = new AtomicReference<>();
+
+    private volatile boolean closed;
+
+    public LocalStateDigester(
+            long id,
+            MemberLogger log,
+            Supplier<Optional<StateMachine.PinnedState>> pins,
+            StatePinPermit permit,
+            Supplier<Membership> membership,
+            CommandTracker commands,
+            World.Worker worker,
+            MemberTiming timing) {
+        this.id = id;
+        this.log = log;
+        this.pins = pins;
+        this.permit = permit;
+        this.membership = membership;
+        this.commands = commands;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    /** Handles a {@code CallKind.DIGEST} request. Does not block or run application code. */
+    public byte[] handle(byte[] request) throws MalformedException {
+        return answer(DigestRequest.decode(request)).encode();
+    }
+
+    long id() {
+        return id;
+    }
+
+    synchronized DigestReply answer(DigestRequest request) {
+        if (request.member() != id) {
+            return DigestReply.failed(MemberIds.nameOf(id) + " answers at its address");
+        }
+        Job job = current;
+        if (job == null || job.nonce != request.nonce()) {
+            if (!request.prepare()) {
+                return DigestReply.failed("it has restarted, or another verification has begun; try again");
+            }
+            job = new Job(request.nonce(), timing.nanoTime() + request.leftNanos());
+            current = job;
+        }
+        return request.prepare() ? job.prepare() : job.progress;
+    }
+
+    /** Called on the applier thread for each verification marker entry in the log. */
+    public void onMark(long index, long nonce) {
+        Job job = current;
+        if (job == null || job.nonce != nonce || !job.awaitsMark()) {
+            return;
+        }
+        if (permit.tryAcquire()) {
+            job.pinAndWrite(index);
+        } else {
+            job.progress = DigestReply.failed("it is still writing an earlier snapshot; try again");
+        }
+    }
+
+    /**
+     * Pins the state and starts to write it, as a test that this application code does not hang. Called on the applier
+     * thread.
+     *
+     * @return false if the test was skipped because another state is pinned
+     */
+    public boolean tryPin(Runnable onReturned) {
+        if (!permit.tryAcquire()) {
+            return false;
+        }
+        Job trial = new Job(0, timing.nanoTime() + timing.electionNanos() / 4);
+        current = trial;
+        if (trial.pin()) {
+            worker.execute(() -> {
+                trial.write(0, List.of());
+                onReturned.run();
+            });
+        } else {
+            onReturned.run();
+        }
+        return true;
+    }
+
+    /**
+     * Returns whether the member is waiting for the application to pin its state, as reported in
+     * {@code MemberList.pinning}.
+     */
+    public boolean isPinning() {
+        return permit.isPinning();
+    }
+
+    private void unpin() {
+        StateMachine.PinnedState state = pinned.getAndSet(null);
+        if (state != null) {
+            try {
+                ApplicationCodeGuard.run(StateMachine.PinnedState::close, state);
+            } catch (ApplicationCodeGuard.FailedException e) {
+                e.log(log.named("closing a pinned state failed"));
+            } finally {
+                permit.release();
+            }
+        }
+    }
+
+    /**
+     * Stops hashing, and waits for any write in progress, because the application may release its state once the member
+     * is closed.
+     */
+    public void close() throws InterruptedException {
+        closed = true;
+        worker.close();
+        unpin();
+        if (writing.tryLock() || writing.tryLock(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS)) {
+            writing.unlock();
+        }
+    }
+
+    private final class Job {
+        private final long nonce;
+        private final long deadlineNanos;
+        private volatile long deferUntilNanos;
+        private volatile DigestReply progress = DigestReply.WAITING;
+
+        Job(long nonce, long deadlineNanos) {
+            this.nonce = nonce;
+            this.deadlineNanos = deadlineNanos;
+        }
+
+        boolean isCancelled() {
+            return closed || !equals(current) || timing.nanoTime() - deadlineNanos > 0;
+        }
+
+        boolean awaitsMark() {
+            return progress.stage() == DigestReply.Stage.WAITING && !isCancelled();
+        }
+
+        /**
+         * Defers regular snapshots until the marker entry arrives. Returns {@code WRITING} while an earlier snapshot is
+         * still in progress.
+         */
+        DigestReply prepare() {
+            deferUntilNanos = timing.nanoTime() + DEFERRAL_ELECTION_TIMEOUTS * timing.electionNanos();
+            permit.deferSnapshotsWhile(() -> awaitsMark() && timing.nanoTime() - deferUntilNanos < 0);
+            return permit.isHeld() ? DigestReply.WRITING : progress;
+        }
+
+        /** Pins the state, or releases the permit and returns false. */
+        boolean pin() {
+            progress = DigestReply.WRITING;
+            permit.setPinning(true);
+            if (!guarded("pinning", () -> pins.get().ifPresentOrElse(pinned::set, this::reportNoDigest))
+                    || progress.stage() == DigestReply.Stage.FAILED) {
+                permit.release();
+                return false;
+            }
+            return true;
+        }
+
+        void pinAndWrite(long index) {
+            if (!pin()) {
+                return;
+            }
+            permit.setPinning(false);
+            List<Long> members = List.copyOf(membership.get().table().members().keySet());
+            int rank = members.indexOf(id);
+            worker.schedule(
+                    () -> write(index, members), rank <= 0 ? 0 : timing.electionNanos() / members.size() * rank);
+        }
+
+        private void reportNoDigest() {
+            progress = DigestReply.failed("its DiskStateMachine does not implement digest()");
+        }
+
+        private void write(long index, List<Long> members) {
+            if (isCancelled()) {
+                unpin();
+                return;
+            }
+            writing.lock();
+            try {
+                StateMachine.PinnedState state = pinned.getAndSet(null);
+                if (state != null) {
+                    boolean commandsFollowed = members.size() > 1 && commands.lastIndex() > index;
+                    guarded("writing", () -> {
+                        String digest = DigestStream.digest(state, this::isCancelled);
+                        progress = new DigestReply(DigestReply.Stage.DONE, digest, index, members, commandsFollowed);
+                    });
+                    permit.release();
+                }
+            } finally {
+                writing.unlock();
+            }
+        }
+
+        /** Runs application code. If the code throws, marks this job as failed and returns false. */
+        private boolean guarded(String action, Runnable step) {
+            try {
+                ApplicationCodeGuard.run(Runnable::run, step);
+                return true;
+            } catch (ApplicationCodeGuard.FailedException e) {
+                if (isCancelled()) {
+                    return false;
+                }
+                if (e.thrown().getCause() instanceof StateMachineSnapshotter.UnavailableException unavailable) {
+                    progress = DigestReply.failed(String.valueOf(unavailable.getMessage()));
+                } else {
+                    e.log(log.named(action + " a snapshot for a verification failed"));
+                    String hint =
+                            e.thrown() instanceof ConcurrentModificationException ? ", so its state is not pinned" : "";
+                    progress = DigestReply.failed(action + " its snapshot threw " + e.getMessage() + hint);
+                }
+                return false;
+            }
+        }
+    }
+}

@@ -1,0 +1,33 @@
+package dev.coracle.internal.effects.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.Codec;
+import dev.coracle.Heap;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.settings.MemberConfiguration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What the simulation cannot cause: errors of the JVM. */
+class ProposalThrottleTest {
+    @Test
+    void commandsGoOnAfterAnErrorWhileAnErrorIsReported() {
+        EffectMemoryLimits limits = new EffectMemoryLimits(
+                new EffectState(), new MemberConfiguration<>(Codec.int64(), Codec.int64()), Heap.UNKNOWN);
+        ProposalThrottle pacer = new ProposalThrottle(limits, null, null, new MemberLogger(""));
+        List<Object> results = new ArrayList<>();
+
+        pacer.submit(0, ReplyCallbacks.of(results::add, failure -> runOutOfMemory()), turn -> runOutOfMemory());
+        pacer.submit(0, ReplyCallbacks.of(results::add, results::add), turn -> turn.done("next"));
+
+        assertThat(results).containsExactly("next");
+    }
+
+    private static void runOutOfMemory() {
+        throw new OutOfMemoryError("made by the test");
+    }
+}

@@ -1,0 +1,519 @@
+package dev.coracle.internal.hosts.planner;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.PlacementStatus;
+import dev.coracle.contracts.Mutations;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.CatalogueCommand.Settle;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.status.DefaultPlacementDetails.GroupSize;
+import dev.coracle.internal.status.DefaultPlacementDetails.HostRoom;
+import dev.coracle.internal.status.PlacementStatusCodec;
+import dev.coracle.raft.ConfState;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The planner with the real catalogue, and with groups that carry out each step at once. */
+class PlacementPlannerTest {
+    private final GroupCatalogue catalogue = new GroupCatalogue();
+
+    /** The zone of each member. */
+    private final Map<Long, String> zones = new TreeMap<>();
+
+    private final Map<String, Integer> replicaCounts = new TreeMap<>();
+    private final Set<Long> learners = new HashSet<>();
+    private final Set<Long> silent = new HashSet<>();
+    private final Set<Long> full = new HashSet<>();
+    private final Set<Long> withoutTypes = new HashSet<>();
+    private String leaderZone = "";
+    private final Set<Long> older = new HashSet<>();
+    private final Set<Long> leaderless = new HashSet<>();
+    private final List<FailedMove> failures = new ArrayList<>();
+
+    /** The heaps of the hosts that report figures, in MiB. Each replica takes 30. */
+    private final Map<Long, Long> heaps = new TreeMap<>();
+
+    private void addHosts(String... hostZones) {
+        for (String zone : hostZones) {
+            zones.put(zones.keySet().stream().mapToLong(id -> id).max().orElse(0) + 1, zone);
+        }
+        follow();
+    }
+
+    private void follow() {
+        catalogue.follow(new ConfState(
+                zones.keySet().stream().filter(id -> !learners.contains(id)).toList(),
+                List.of(),
+                List.of(),
+                List.of(),
+                false));
+    }
+
+    private Collection<GroupRow> rows() {
+        return catalogue.state().groups().values();
+    }
+
+    private HostProfileSurvey survey() {
+        Map<Long, HostProfile> profiles = new TreeMap<>();
+        Set<Long> all = rows().stream()
+                .map(GroupRow::id)
+                .filter(id -> !leaderless.contains(id))
+                .collect(Collectors.toSet());
+        zones.forEach((id, zone) -> profiles.put(
+                id,
+                new HostProfile(
+                        id,
+                        zone,
+                        leaderZone,
+                        withoutTypes.contains(id) ? Map.of() : replicaCounts,
+                        full.contains(id) ? "it is full" : "",
+                        all,
+                        Set.of(),
+                        List.of(),
+                        figures(id),
+                        zones,
+                        id == 1 ? failures : List.of())));
+        profiles.keySet().removeAll(silent);
+        return new HostProfileSurvey(List.copyOf(zones.keySet()), profiles, zones, older);
+    }
+
+    private HostResourceReport figures(long host) {
+        Map<Long, GroupSize> sizes = catalogue.state().groupsOn(host).stream()
+                .filter(row -> row.target() != host)
+                .collect(Collectors.toMap(GroupRow::id, row -> new GroupSize(30 << 20, 30 << 20)));
+        return heaps.containsKey(host)
+                ? new HostResourceReport(
+                        new HostRoom(heaps.get(host) << 20, sizes.size() * 30L << 20, -1),
+                        sizes,
+                        Map.of(),
+                        Set.of(),
+                        learners.contains(host))
+                : HostResourceReport.UNKNOWN;
+    }
+
+    private PlacementStatus status() {
+        return new PlacementStatusBuilder(catalogue.state(), survey(), planner().plan(Map.of()))
+                .status(List.of(), row -> Duration.ofSeconds(1));
+    }
+
+    private PlacementPlanner planner() {
+        return new PlacementPlanner(catalogue.state(), survey());
+    }
+
+    private void declare(String name, int shards, int replicas) {
+        replicaCounts.put(name, replicas);
+        GroupDeclaration declared = new GroupDeclaration(name, shards, new GroupTraits(name, "", false), 0);
+        CatalogueCommand.Declare declare = new CatalogueCommand.Declare(List.of(declared), 1);
+        apply(
+                replicas == 0
+                        ? declare
+                        : new CatalogueCommand.Place(declare, planner().place(declared, replicas)));
+    }
+
+    private void apply(CatalogueCommand command) {
+        assertThat(catalogue.apply(command)).isEqualTo(GroupCatalogue.ACCEPTED);
+    }
+
+    /** Carries out the plans until nothing is left, and returns how many replicas were added. */
+    private long settle() {
+        long firstKey = catalogue.state().nextKey();
+        for (int round = 0; ; round++) {
+            assertThat(round).isLessThan(1_000);
+            rows().forEach(this::complete);
+            List<Rearrange.Step> steps = planner().plan(Map.of()).due();
+            if (steps.isEmpty()) {
+                return catalogue.state().nextKey() - firstKey;
+            }
+            apply(new Rearrange(steps));
+            assertThat(rows().stream()
+                            .filter(row -> row.target() != 0)
+                            .collect(Collectors.groupingBy(GroupRow::target, Collectors.counting()))
+                            .values())
+                    .allMatch(count -> count <= 2);
+        }
+    }
+
+    private void complete(GroupRow row) {
+        apply(new Settle(row.replicas().stream()
+                .filter(replica -> replica.leaving()
+                        ? row.assignment() != null
+                                && row.staying().size() >= row.assignment().minVoters()
+                        : replica.host() == row.target())
+                .map(replica -> new Settle.Report(row.name(), replica.key(), replica.leaving()))
+                .toList()));
+    }
+
+    private List<Integer> shares() {
+        return zones.keySet().stream()
+                .map(id -> catalogue.state().groupsOn(id).size())
+                .toList();
+    }
+
+    private List<Long> leaders() {
+        return zones.keySet().stream()
+                .map(id -> rows().stream().filter(row -> row.leaderHost() == id).count())
+                .toList();
+    }
+
+    @Test
+    void growingMovesOnlyWhatMustMove() {
+        addHosts("", "", "");
+        declare("carts", 96, 3);
+        assertThat(settle()).isZero();
+
+        addHosts("", "", "");
+        assertThat(settle()).isEqualTo(144);
+        assertThat(shares()).containsOnly(48);
+        assertThat(leaders()).containsOnly(16L);
+    }
+
+    @Test
+    void aNewHostGetsItsShareOfSingleGroups() {
+        addHosts("", "", "");
+        IntStream.range(0, 8).forEach(number -> declare("type" + number, 0, 3));
+        addHosts("");
+        settle();
+        assertThat(shares()).containsOnly(6);
+    }
+
+    @Test
+    void zonesComeBeforeEvenness() {
+        addHosts("a", "a", "a", "b");
+        declare("carts", 12, 3);
+        addHosts("c");
+        leaderZone = "b";
+        settle();
+        assertThat(shares()).containsExactly(4, 4, 4, 12, 12);
+        assertThat(leaders()).containsExactly(0L, 0L, 0L, 12L, 0L);
+    }
+
+    @Test
+    void leadersSpreadToAHostThatSharesNoGroupWithTheBusiest() {
+        addHosts("a");
+        declare("carts", 4, 3);
+        addHosts("b", "c");
+        settle();
+        addHosts("a");
+        settle();
+        assertThat(leaders()).containsOnly(1L);
+    }
+
+    @Test
+    void aSilentHostIsNotReplacedAndAFullOneGetsNothing() {
+        addHosts("", "", "");
+        declare("carts", 8, 3);
+        addHosts("", "");
+        silent.add(1L);
+        full.add(4L);
+        assertThat(settle()).isZero();
+
+        learners.add(1L);
+        follow();
+        settle();
+        assertThat(shares()).containsExactly(0, 8, 8, 0, 8);
+        assertThatThrownBy(() -> planner().move(catalogue.state().group("carts/0"), 2, 4))
+                .hasMessageContaining("node 4 has no room: it is full");
+    }
+
+    @Test
+    void withoutASuccessorOnlyALostHostIsGivenUp() {
+        addHosts("", "", "");
+        declare("carts", 2, 3);
+        learners.add(3L);
+        follow();
+        settle();
+        assertThat(shares()).containsExactly(2, 2, 2);
+        assertThat(planner().plan(Map.of()).obstacles()).hasSize(2).allMatch(text -> text.contains("add one"));
+
+        zones.remove(3L);
+        settle();
+        assertThat(catalogue.state().groupsOn(3)).isEmpty();
+    }
+
+    @Test
+    void aLostHostLeavesWhileADrainedOneWaitsForASuccessor() {
+        addHosts("", "", "");
+        declare("orders", 0, 3);
+        addHosts("");
+        zones.remove(1L);
+        learners.add(2L);
+        follow();
+        settle();
+        assertThat(catalogue.state().group("orders").replicas())
+                .extracting(ReplicaRow::host)
+                .containsExactly(2L, 3L, 4L);
+
+        addHosts("");
+        settle();
+        assertThat(shares()).containsExactly(0, 1, 1, 1);
+    }
+
+    @Test
+    void aFailedMoveIsUndone() {
+        addHosts("", "", "");
+        declare("orders", 0, 3);
+        addHosts("");
+        apply(new Rearrange(List.of(planner().move(catalogue.state().group("orders"), 1, 4))));
+        silent.add(4L);
+        assertThat(planner().plan(Map.of()).due()).isEmpty();
+
+        apply(new Rearrange(planner().plan(Map.of(1L, "silence")).due()));
+        settle();
+        assertThat(shares()).containsExactly(1, 1, 1, 0);
+    }
+
+    @Test
+    void groupsOnEveryHostTakeANumberOnceAllHostsAnswer() {
+        addHosts("", "", "", "");
+        declare("carts", 8, 0);
+        replicaCounts.put("carts", 3);
+        silent.add(4L);
+        settle();
+        assertThat(catalogue.state().hasAssignments()).isFalse();
+
+        silent.clear();
+        assertThat(settle()).isZero();
+        assertThat(shares()).containsOnly(6);
+    }
+
+    @Test
+    @Tag("slow")
+    void randomClustersComeToRestEvenWithinEachZone() {
+        for (long seed = 1; seed <= 30; seed++) {
+            new PlacementPlannerTest().changeAtRandom(new Random(seed), "seed " + seed);
+        }
+    }
+
+    private void changeAtRandom(Random random, String seed) {
+        addHosts("0", "1", "2");
+        declare("many", 1 + random.nextInt(30), 3);
+        declare("few", random.nextInt(4), 1 + random.nextInt(5));
+        for (int change = 0; change < 8; change++) {
+            if (zones.size() > 3 && random.nextInt(3) == 0) {
+                learners.add(4L + random.nextInt(zones.size() - 3));
+                follow();
+            } else {
+                addHosts(String.valueOf(random.nextInt(3)));
+            }
+            settle();
+            List<Long> voters = catalogue.state().hosts();
+            assertThat(rows())
+                    .as(seed)
+                    .allMatch(row -> row.staying().size() == row.assignment().replicas()
+                            || row.hosts(false).containsAll(voters));
+            List<GroupRow> many =
+                    rows().stream().filter(row -> row.name().startsWith("many")).toList();
+            assertThat(many)
+                    .as(seed)
+                    .allMatch(row ->
+                            row.hosts(false).stream().map(zones::get).distinct().count() == 3);
+            assertThat(voters.stream()
+                            .collect(Collectors.groupingBy(
+                                    zones::get,
+                                    Collectors.summarizingLong(host -> many.stream()
+                                            .filter(row -> row.replicaOn(host) != null)
+                                            .count())))
+                            .values())
+                    .as(seed)
+                    .allMatch(shares -> shares.getMax() - shares.getMin() <= 1);
+        }
+    }
+
+    @Test
+    void mutatedRepliesAreReadOrRefused() {
+        addHosts("a", "b", "c");
+        declare("carts", 4, 3);
+        addHosts("a");
+        heaps.put(1L, 1_000L);
+        failures.add(new FailedMove(1, 4, "a reason", true));
+        apply(new Rearrange(planner().plan(Map.of()).due()));
+        PlacementStatus status = status();
+        fuzz(status, PlacementStatusCodec.encode(status), PlacementStatusCodec::decode);
+        HostProfile profile = survey().profiles().get(1L);
+        fuzz(profile, profile.encode(), HostProfile::decode);
+    }
+
+    @Test
+    void theFirstRepliesWithSizesAreStillRead() throws Exception {
+        List<byte[]> replies = Files.readAllLines(Path.of("src/test/resources/placement-replies.txt")).stream()
+                .map(HexFormat.of()::parseHex)
+                .toList();
+        HostRoom room = new HostRoom(1_000 << 20, 120 << 20, -1);
+
+        var details = PlacementStatusCodec.decode(replies.get(0)).details();
+        assertThat(details.rooms()).containsEntry(1L, room);
+        assertThat(details.sizes()).containsEntry("carts/0", new GroupSize(30 << 20, 30 << 20));
+        assertThat(details.zonesAtRisk()).containsOnlyKeys("a");
+        HostProfile profile = HostProfile.decode(replies.get(1));
+        assertThat(profile.figures().room()).isEqualTo(room);
+        assertThat(profile.failures()).containsExactly(new FailedMove(1, 4, "a reason", true));
+    }
+
+    private static <T> void fuzz(T value, byte[] encoded, RpcCalls.Decoder<T> decoder) {
+        assertThat(RpcCalls.decoding("", decoder).apply(encoded)).isEqualTo(value);
+        new Mutations(value.getClass().getSimpleName(), 1).read(encoded, 2_000, 1 << 20, bytes -> {
+            try {
+                return decoder.decode(bytes) != null;
+            } catch (MalformedException e) {
+                return false;
+            }
+        });
+    }
+
+    @Test
+    void aSilentHostIsAFirstMemberOnlyIfNoOtherCanBe() {
+        addHosts("", "", "", "");
+        silent.add(1L);
+        declare("a", 0, 3);
+        silent.add(2L);
+        declare("b", 0, 3);
+
+        assertThat(catalogue.state().require("a").firstMembers()).containsExactly(2L, 3L, 4L);
+        assertThat(catalogue.state().require("b").firstMembers()).containsExactly(1L, 3L, 4L);
+        assertThat(catalogue.state().require("b").leaderHost()).isIn(3L, 4L);
+    }
+
+    @Test
+    void aHostWithoutTheTypeKeepsItsPlaceUntilAnotherCanTakeIt() {
+        addHosts("", "", "");
+        withoutTypes.add(3L);
+        declare("a", 0, 3);
+        full.add(3L);
+        declare("b", 0, 3);
+        assertThat(catalogue.state().require("a").firstMembers()).containsExactly(1L, 2L, 3L);
+        assertThat(catalogue.state().require("b").firstMembers()).containsExactly(1L, 2L);
+
+        PlacementPlan plan = planner().plan(Map.of());
+        assertThat(plan.due()).isEmpty();
+        assertThat(plan.obstacles()).hasSize(2).allMatch(text -> text.contains("node 3 has no type"));
+
+        addHosts("");
+        settle();
+        assertThat(shares()).containsExactly(2, 2, 0, 2);
+    }
+
+    @Test
+    void aMoveMustFitBesideThoseUnderWayAndAHostWithoutFiguresTakesAny() {
+        addHosts("", "", "");
+        declare("carts", 4, 3);
+        addHosts("");
+        heaps.putAll(Map.of(1L, 1_000L, 4L, 50L));
+        assertThatThrownBy(() -> new PlacementPlanner(catalogue.state().withHosts(List.of(1L, 2L, 4L)), survey())
+                        .requireRoomFor(List.of(3L)))
+                .hasMessageContaining("\"carts/1\" fits on no other host");
+        apply(new Rearrange(planner().plan(Map.of()).due()));
+        assertThatThrownBy(() -> planner().move(catalogue.state().require("carts/3"), 1, 4))
+                .hasMessageContainingAll("no room for 30 MiB in its heap", "other replicas bring 30 MiB");
+        settle();
+        assertThat(shares()).endsWith(1);
+        assertThat(status().isSettled()).isTrue();
+        heaps.remove(4L);
+        settle();
+        assertThat(shares()).containsOnly(3);
+    }
+
+    @Test
+    void missingCopiesComeBeforeEvenness() {
+        addHosts("", "", "", "");
+        declare("carts", 8, 3);
+        addHosts("", "", "", "", "");
+        zones.remove(1L);
+        follow();
+        PlacementPlan plan = planner().plan(Map.of());
+        assertThat(plan.due()).hasSize(6).allMatch(step -> step.expected().replicaOn(1) != null);
+        assertThat(plan.reasons()).containsValues("node 1 was removed", "the hosts' shares are uneven");
+        apply(new Rearrange(plan.due()));
+        assertThat(planner().plan(Map.of()).due()).isEmpty();
+    }
+
+    @Test
+    void aFailedMoveKeepsOnlyItsGroupFromTheHost() {
+        addHosts("", "", "");
+        declare("carts", 4, 3);
+        addHosts("");
+        failures.add(new FailedMove(1, 4, "its new replica has stopped", true));
+        settle();
+        assertThat(catalogue.state().groupsOn(4)).extracting(GroupRow::id).containsOnly(2L, 3L, 4L);
+        assertThat(status().isSettled()).isTrue();
+    }
+
+    @Test
+    void aZoneAtRiskIsAWarningAndNoObstacle() {
+        addHosts("a", "b", "c");
+        declare("orders", 0, 3);
+        assertThat(status().details().warnings()).isEmpty();
+        addHosts("a");
+        assertThat(status().details().zonesAtRisk()).isEqualTo(Map.of("a", List.of()));
+        learners.add(3L);
+        follow();
+        settle();
+        assertThat(status().details().zonesAtRisk()).isEqualTo(Map.of("a", List.of("orders")));
+        assertThat(status().details().warnings())
+                .singleElement()
+                .asString()
+                .startsWith("the loss of zone a would stop \"orders\"");
+        assertThat(status().isSettled()).isTrue();
+    }
+
+    @Test
+    void mistakenZonesAreWarnings() {
+        addHosts("a", "A", "");
+        leaderZone = "b";
+        assertThat(status().details().warnings().toString())
+                .contains("[3] have no zone", "differ only in case", "leaderZone: \"b\" has no effect");
+    }
+
+    @Test
+    void aMoveWithoutALeaderAndAHostWithoutAVoteAreObstacles() {
+        addHosts("", "", "");
+        declare("orders", 0, 3);
+        learners.add(5L);
+        heaps.put(5L, 100L);
+        addHosts("", "");
+        apply(new Rearrange(List.of(planner().move(catalogue.state().require("orders"), 1, 4))));
+        silent.addAll(List.of(1L, 2L));
+        leaderless.add(1L);
+        assertThat(status().obstacles().toString())
+                .contains("\"orders\" has a move that cannot end: it has no leader", "node 5 gets no vote");
+    }
+
+    @Test
+    void anOlderHostIsCalledOlder() {
+        addHosts("", "");
+        silent.add(2L);
+        older.add(2L);
+        assertThat(status().hosts().get(1).problem()).isEqualTo("it runs an older Coracle");
+    }
+
+    @Test
+    void ofTwoDrainedHostsTheOneInTheTargetsZoneLeavesFirst() {
+        addHosts("a", "b", "c");
+        declare("orders", 0, 3);
+        learners.addAll(List.of(1L, 2L));
+        addHosts("a", "b");
+        assertThat(planner().plan(Map.of()).due().get(0).layout().hosts()).containsExactly(2L, 3L, 4L);
+    }
+}

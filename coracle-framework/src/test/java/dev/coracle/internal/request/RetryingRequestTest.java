@@ -1,0 +1,241 @@
+package dev.coracle.internal.request;
+
+import static dev.coracle.RaftException.Certainty.NOT_DONE;
+import static dev.coracle.RaftException.Certainty.UNKNOWN;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.coracle.ClientSession;
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.Internals;
+import dev.coracle.Member;
+import dev.coracle.RaftException;
+import dev.coracle.SessionId;
+import dev.coracle.World;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.command.ProposeTask;
+import dev.coracle.internal.command.SessionWindow;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.future.RequestPromise;
+import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.state.ClientSessionTable;
+import dev.coracle.internal.state.NativeLogFormat;
+import dev.coracle.internal.version.VersionGate;
+import dev.coracle.node.Failure;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** The certainty with which a session's command ends, for scripted answers in simulated time. */
+class RetryingRequestTest {
+    private static final SessionId SESSION = new SessionId(1, 1);
+    private static final byte[] RESULT = TaskCodec.result(new ProposeTask<>(new byte[1], Codec.int64()), 7L, "");
+
+    private final Script script = new Script();
+    private final CommandSender<String, Long> requests = new CommandSender<>(
+            new CommandSender.Options<>(
+                    Codec.utf8(),
+                    Codec.int64(),
+                    RetryingRequestTest::check,
+                    command -> CommandRequirements.USUAL,
+                    NativeLogFormat.INSTANCE,
+                    () -> 1L,
+                    100,
+                    name -> name),
+            new PendingRequestTracker(script, 1_000, Duration.ofSeconds(1)),
+            VersionGate.ofClient(script, () -> 1));
+
+    private static void check(String command) {
+        if (command.equals("expired")) {
+            throw new CommandRefusedException("too late");
+        }
+    }
+
+    /** Answers each try from a list, whose last answer is repeated. Throws if the list is empty. */
+    private static final class Script extends LeaderRoute implements RequestOrigin {
+        private final Queue<byte[]> answers = new ArrayDeque<>();
+        private final List<Long> tryNanos = new ArrayList<>();
+        private long firstTryNanos = Long.MAX_VALUE;
+        private long nowNanos;
+        private RetryingRequest<?> interrupted;
+
+        Script() {
+            super(new ParkedRequests());
+        }
+
+        void answer(byte[]... next) {
+            answers.clear();
+            answers.addAll(Arrays.asList(next));
+        }
+
+        @Override
+        public <T> void send(RetryingRequest<T> attempt, long leftNanos) {
+            tryNanos.add(leftNanos);
+            if (answers.isEmpty()) {
+                interrupted = attempt;
+                throw new OutOfMemoryError("while sending");
+            }
+            attempt.onReply(answers.size() > 1 ? answers.remove() : answers.element(), 1);
+        }
+
+        @Override
+        public void schedule(Runnable task, long delayNanos) {
+            if (!parked().list().isEmpty()) {
+                nowNanos += delayNanos;
+                task.run();
+            }
+        }
+
+        @Override
+        public long nanoTime() {
+            return nowNanos;
+        }
+
+        @Override
+        public long firstTryNanos() {
+            return firstTryNanos;
+        }
+
+        @Override
+        public boolean hasStopped() {
+            return false;
+        }
+
+        @Override
+        public Failure notRunning() {
+            return RetryingRequestTest.failure(Failure.Kind.STOPPED);
+        }
+
+        @Override
+        public boolean knowsLeader(long expected) {
+            return false;
+        }
+
+        @Override
+        public LeaderRoute route() {
+            return this;
+        }
+
+        @Override
+        public <T> RequestPromise<T> newPromise() {
+            return new CallbackDispatcher(World.real().threads(), null).newPromise();
+        }
+
+        @Override
+        public Member leader(long told) {
+            return null;
+        }
+
+        @Override
+        public Throwable failure() {
+            return null;
+        }
+    }
+
+    private static Failure failure(Failure.Kind kind) {
+        return new Failure(kind, 1, kind.name());
+    }
+
+    private static RaftException.Certainty certainty(CompletableFuture<?> future) {
+        assertThat(future).isCompletedExceptionally();
+        return RaftException.of(catchThrowable(future::join)).certainty();
+    }
+
+    private ClientSession<String, Long> opened() {
+        return Internals.session(requests, SessionWindow.opened(SESSION));
+    }
+
+    @Test
+    void noFailureOfALaterTryRemovesTheDoubt() {
+        for (Failure.Kind kind : Failure.Kind.values()) {
+            script.answer(TaskCodec.failure(failure(kind)));
+            assertThat(certainty(opened().propose("x")).name())
+                    .isEqualTo(kind.certainty().name());
+            assertThat(certainty(Internals.session(requests, SessionWindow.resumed(SESSION, 1))
+                            .propose("x")))
+                    .as("resumed, %s", kind)
+                    .isEqualTo(UNKNOWN);
+            script.answer(TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), TaskCodec.failure(failure(kind)));
+            assertThat(certainty(opened().propose("x"))).as("%s", kind).isEqualTo(UNKNOWN);
+        }
+    }
+
+    @Test
+    void aPassingRefusalDoesNotEndACommandThatMayHaveBeenApplied() {
+        byte[] refusal = TaskCodec.failure(failure(Failure.Kind.COMMAND_REFUSED));
+        script.answer(TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), refusal, refusal, RESULT);
+        assertThat(opened().propose("x")).isCompletedWithValue(7L);
+
+        script.answer(refusal, RESULT);
+        assertThat(certainty(opened().propose("x"))).isEqualTo(NOT_DONE);
+    }
+
+    @Test
+    void triesGrowLongerOnlyAtOneLeader() {
+        byte[] first = TaskCodec.failure(new Failure(Failure.Kind.TIMED_OUT, 1, "silent"));
+        byte[] second = TaskCodec.failure(new Failure(Failure.Kind.TIMED_OUT, 2, "silent"));
+        script.firstTryNanos = 1000;
+        script.answer(first, first, first, second, RESULT);
+        assertThat(opened().propose("x")).isDone();
+        assertThat(script.tryNanos).containsExactly(1000L, 2000L, 4000L, 8000L, 2000L);
+    }
+
+    @Test
+    void aRefusalByTheLogRemovesTheDoubt() {
+        script.answer(
+                TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)),
+                TaskCodec.refusalByLog(failure(Failure.Kind.COMMAND_REFUSED)));
+        assertThat(certainty(Internals.session(requests, SessionWindow.resumed(SESSION, 1))
+                        .propose("x")))
+                .isEqualTo(NOT_DONE);
+    }
+
+    @Test
+    void aQueryLeavesNoDoubt() {
+        script.answer(
+                TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)),
+                TaskCodec.failure(failure(Failure.Kind.COMMAND_REFUSED)));
+        assertThat(certainty(requests.query("x", requests.timeout(), false))).isEqualTo(NOT_DONE);
+    }
+
+    @Test
+    void aCommandWithoutASessionIsNotRepeatedAfterAnUnknownOutcome() {
+        script.answer(TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), RESULT);
+        assertThat(certainty(requests.propose("x", requests.timeout()))).isEqualTo(UNKNOWN);
+    }
+
+    @Test
+    void aResumedSessionDoubtsItsOwnCheckForOneWindow() {
+        ClientSession<String, Long> session = Internals.session(requests, SessionWindow.resumed(SESSION, 5));
+        script.answer(RESULT);
+        for (int i = 0; i < ClientSessionTable.WINDOW; i++) {
+            assertThat(certainty(session.propose("expired"))).isEqualTo(UNKNOWN);
+            assertThat(session.propose("x")).isCompletedWithValue(7L);
+        }
+        assertThat(certainty(session.propose("expired"))).isEqualTo(NOT_DONE);
+    }
+
+    @Test
+    void anErrorWhileSendingEndsTheRequestOnce() {
+        List<Object> replies = new ArrayList<>();
+        RetryingRequest<Long> attempt = new RetryingRequest<>(
+                script,
+                new ProposeTask<>(new byte[1], Codec.int64()),
+                1_000_000_000,
+                ReplyCallbacks.of(replies::add, failure -> replies.add(failure.certainty())));
+
+        assertThat(catchThrowable(attempt::begin)).isInstanceOf(OutOfMemoryError.class);
+        script.interrupted.onReply(RESULT, 1);
+        script.interrupted.failed(failure(Failure.Kind.NOT_LEADER));
+
+        assertThat(replies).containsExactly(Failure.Certainty.UNKNOWN);
+        assertThat(script.tryNanos).hasSize(1);
+    }
+}

@@ -1,0 +1,79 @@
+package dev.coracle.store.internal.client;
+
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Resends an idempotent command at intervals until one copy gets a response. The framework never retries a command
+ * without a session, so a single copy would keep waiting for an unresponsive leader long after a new one was elected.
+ *
+ * <p>A process that is a member resends only if its term has changed or its latest copy has failed. Otherwise the
+ * renewals of many leases would multiply just when the leader is slow.
+ */
+public final class IdempotentCommandResender {
+    private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final StoreConnection cluster;
+    private final StoreStepScheduler scheduler;
+    private final Request.Command command;
+    private final long deadlineNanos;
+    private final CompletableFuture<Reply> outcome = new CompletableFuture<>();
+
+    /** The response to the most recently sent copy. No locking is needed, because the steps run one at a time. */
+    private CompletableFuture<?> latest = CompletableFuture.completedFuture(true);
+
+    private long latestTerm;
+
+    private IdempotentCommandResender(
+            StoreConnection cluster, StoreStepScheduler scheduler, Request.Command command, Duration timeout) {
+        this.cluster = cluster;
+        this.scheduler = scheduler;
+        this.command = command;
+        deadlineNanos = scheduler.nanoTime() + timeout.toNanos();
+    }
+
+    /**
+     * Sends the command, and returns a future for the first reply. If the future fails, another copy may still be
+     * applied, whatever certainty the exception reports.
+     */
+    public static CompletableFuture<Reply> send(
+            StoreConnection cluster, StoreStepScheduler scheduler, Request.Command command, Duration timeout) {
+        IdempotentCommandResender resender = new IdempotentCommandResender(cluster, scheduler, command, timeout);
+        resender.sendCopy();
+        return resender.outcome;
+    }
+
+    private void sendCopy() {
+        if (outcome.isDone()) {
+            return;
+        }
+        Duration timeLeft = Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime()));
+        boolean last = timeLeft.toNanos() <= INTERVAL_NANOS || scheduler.isClosed();
+        long term = cluster.term();
+        if (last || latest.isDone() || term == 0 || term != latestTerm) {
+            CompletableFuture<Reply> copy = cluster.propose(command, timeLeft);
+            latest = copy;
+            latestTerm = term;
+            scheduler.whenAnswered(
+                    copy,
+                    timeLeft,
+                    (reply, failure) -> onAnswer(reply, failure, last),
+                    StoreStepScheduler.failing(outcome));
+        }
+        if (!last) {
+            scheduler.schedule(this::sendCopy, INTERVAL_NANOS, StoreStepScheduler.failing(outcome));
+        }
+    }
+
+    private void onAnswer(Reply reply, @Nullable Throwable failure, boolean last) {
+        if (failure == null) {
+            outcome.complete(reply);
+        } else if (last || !StoreFailures.isUnknown(failure)) {
+            outcome.completeExceptionally(failure);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package dev.coracle.store.internal.client;
+
+import dev.coracle.store.Span;
+import dev.coracle.store.internal.model.Request;
+
+/**
+ * The kinds of long-poll queries. A member has separate slots ("places") for each kind, so that watches cannot crowd
+ * out lock waiters.
+ */
+public enum LongPollKind {
+    WAITERS(16_384),
+    WATCHES(12_288);
+
+    /** A query takes one slot, plus one more for every this many bytes of its keys. */
+    private static final int BYTES_PER_PLACE = 512;
+
+    private final int places;
+
+    LongPollKind(int places) {
+        this.places = places;
+    }
+
+    /** Returns the number of slots that a member has for long polls of this kind. */
+    public int places() {
+        return places;
+    }
+
+    /** Returns the kind of an {@code AwaitTurn} or {@code AwaitChanges} query. */
+    public static LongPollKind of(Request question) {
+        return question instanceof Request.AwaitTurn ? WAITERS : WATCHES;
+    }
+
+    /** Returns the number of slots that an {@code AwaitTurn} or {@code AwaitChanges} query takes. */
+    public static int placesOf(Request question) {
+        int bytes = question instanceof Request.AwaitTurn turn
+                ? bytesOf(turn.queue()) + turn.key().size()
+                : bytesOf(((Request.AwaitChanges) question).span());
+        return 1 + bytes / BYTES_PER_PLACE;
+    }
+
+    private static int bytesOf(Span span) {
+        return span.key().size() + span.end().size();
+    }
+}

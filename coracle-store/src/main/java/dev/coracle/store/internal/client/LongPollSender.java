@@ -1,0 +1,242 @@
+package dev.coracle.store.internal.client;
+
+import dev.coracle.RaftException;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.wire.Wire;
+import java.time.Duration;
+import java.util.LinkedList;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the long-poll queries of this process's watches and lock waiters. Thread-safe.
+ *
+ * <p>A member without a free slot still responds to a poll if it has news, and otherwise refuses it. Refused polls are
+ * deferred, and retried in order at a limited rate. A process may have more polls in flight than a member has slots, so
+ * the waiting polls never prevent the others from being sent.
+ *
+ * <p>A poll that times out is also deferred, and its timeout is doubled. Otherwise a member whose backlog exceeds the
+ * timeout would work only on polls that are about to expire, and respond to none in time.
+ */
+public final class LongPollSender {
+    /** The initial timeout of a poll. If nothing happens, the member responds after half of this time. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration MAX_TIMEOUT = TIMEOUT.multipliedBy(8);
+
+    static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** The number of slots' worth of deferred polls that are retried in one round. */
+    static final int ROUND_PLACES = 256;
+
+    /** The number of slots by which this process's new polls may exceed a member's capacity. */
+    static final int SPARE_PLACES = 768;
+
+    private final StoreConnection cluster;
+    private final StoreStepScheduler scheduler;
+    private final BooleanSupplier stopped;
+    private final Consumer<Throwable> onDelay;
+    private final Sender waiters = new Sender(LongPollKind.WAITERS);
+    private final Sender watches = new Sender(LongPollKind.WATCHES);
+    private final LocalWaiterQueues localQueues = new LocalWaiterQueues();
+
+    /**
+     * Creates a poll sender.
+     *
+     * @param onDelay receives the reason whenever a poll that was first sent at least {@link #TIMEOUT} ago is deferred
+     */
+    LongPollSender(
+            StoreConnection cluster,
+            StoreStepScheduler scheduler,
+            BooleanSupplier stopped,
+            Consumer<Throwable> onDelay) {
+        this.cluster = cluster;
+        this.scheduler = scheduler;
+        this.stopped = stopped;
+        this.onDelay = onDelay;
+    }
+
+    /** Returns the local lock queues, which decide which of this process's waiters need to poll. */
+    public LocalWaiterQueues localQueues() {
+        return localQueues;
+    }
+
+    /**
+     * Sends a long poll, and retries while the member is overloaded or starting. Canceling the future stops the
+     * retries.
+     */
+    public CompletableFuture<Reply> poll(Request.Question question) {
+        try {
+            var unused = Wire.check(question);
+        } catch (StoreException refusal) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+        Poll poll = new Poll(question, scheduler.nanoTime());
+        (LongPollKind.of(question) == LongPollKind.WAITERS ? waiters : watches).begin(poll);
+        return poll;
+    }
+
+    private final class Poll extends CompletableFuture<Reply> {
+        final Request.Question question;
+        final int places;
+        final long sinceNanos;
+        volatile Duration timeout = TIMEOUT;
+        volatile @Nullable CompletableFuture<Reply> sent;
+
+        /** Whether this poll currently occupies its slots. Guarded by its {@link Sender}. */
+        boolean hasPlaces;
+
+        Poll(Request.Question question, long sinceNanos) {
+            this.question = question;
+            this.sinceNanos = sinceNanos;
+            places = LongPollKind.placesOf(question);
+        }
+
+        @Override
+        public boolean cancel(boolean interrupt) {
+            boolean canceled = super.cancel(interrupt);
+            CompletableFuture<Reply> last = sent;
+            // Cancel only on a local member. A remote member cannot be notified, so the poll keeps its slots until the
+            // response arrives.
+            if (last != null && cluster.member().isPresent()) {
+                last.cancel(false);
+            }
+            return canceled;
+        }
+    }
+
+    /** Sends the polls of one {@link LongPollKind}. Polls are idempotent, so they are retried after an error. */
+    private final class Sender {
+        private final int newPlaces;
+
+        /**
+         * The deferred polls. Guarded by {@code this}, like the fields below. Not an {@code ArrayDeque}, which loses
+         * its content if it fails to grow.
+         */
+        @SuppressWarnings("JdkObsolete")
+        private final Queue<Poll> putOff = new LinkedList<>();
+
+        private int takenPlaces;
+        private boolean roundScheduled;
+
+        Sender(LongPollKind kind) {
+            newPlaces = kind.places() + SPARE_PLACES;
+        }
+
+        void begin(Poll poll) {
+            if (maybeTake(poll, newPlaces)) {
+                send(poll);
+            } else {
+                putOff(poll);
+            }
+        }
+
+        private synchronized boolean maybeTake(Poll poll, int limit) {
+            if (!poll.hasPlaces && takenPlaces < limit) {
+                poll.hasPlaces = true;
+                takenPlaces += poll.places;
+            }
+            return poll.hasPlaces;
+        }
+
+        private synchronized void release(Poll poll) {
+            takenPlaces -= poll.hasPlaces ? poll.places : 0;
+            poll.hasPlaces = false;
+        }
+
+        private void send(Poll poll) {
+            try {
+                CompletableFuture<Reply> sent = stopped.getAsBoolean()
+                        ? CompletableFuture.failedFuture(StoreFailures.stopped())
+                        : cluster.poll(poll.question, poll.timeout);
+                poll.sent = sent;
+                scheduler.whenAnswered(
+                        sent, poll.timeout, (reply, failure) -> onAnswer(poll, reply, failure), thrown -> putOff(poll));
+            } catch (RuntimeException | Error thrown) {
+                release(poll);
+                throw thrown;
+            }
+        }
+
+        private void onAnswer(Poll poll, Reply reply, @Nullable Throwable failure) {
+            release(poll);
+            RuntimeException problem = failure != null
+                    ? RaftException.of(failure)
+                    : reply instanceof Reply.Refused refused
+                            ? new StoreException(refused.kind(), refused.text())
+                            : null;
+            boolean timedOut = problem instanceof RaftException raft && raft.kind() == RaftException.Kind.TIMED_OUT;
+            if (timedOut && poll.timeout.compareTo(MAX_TIMEOUT) < 0) {
+                poll.timeout = poll.timeout.multipliedBy(2);
+            }
+            if (problem == null) {
+                poll.complete(reply);
+            } else if (!timedOut
+                    && !StoreFailures.isOverload(problem)
+                    && (failure == null || !StoreRefusalPhrase.STARTING.matches(failure))) {
+                poll.completeExceptionally(problem);
+            } else {
+                if (scheduler.nanoTime() - poll.sinceNanos >= TIMEOUT.toNanos()) {
+                    onDelay.accept(failure == null ? problem : failure);
+                }
+                putOff(poll);
+            }
+        }
+
+        private synchronized void putOff(Poll poll) {
+            release(poll);
+            if (!roundScheduled) {
+                scheduler.schedule(this::round, ROUND_NANOS);
+                roundScheduled = true;
+            }
+            putOff.add(poll);
+        }
+
+        /**
+         * Retries a batch of deferred polls. A poll leaves the queue only after it was sent, so this method can be run
+         * again if it throws.
+         */
+        private void round() {
+            int places = 0;
+            for (int left = putOffCount(); left > 0; left--) {
+                Poll poll = oldest();
+                if (stopped.getAsBoolean()) {
+                    poll.completeExceptionally(StoreFailures.stopped());
+                } else if (!poll.isDone()) {
+                    if (places >= ROUND_PLACES || !maybeTake(poll, newPlaces + ROUND_PLACES)) {
+                        break;
+                    }
+                    places += poll.places;
+                    send(poll);
+                }
+                removeOldest();
+            }
+            endRound();
+        }
+
+        private synchronized int putOffCount() {
+            return putOff.size();
+        }
+
+        private synchronized Poll oldest() {
+            return putOff.element();
+        }
+
+        private synchronized void removeOldest() {
+            putOff.remove();
+        }
+
+        private synchronized void endRound() {
+            roundScheduled = !putOff.isEmpty();
+            if (roundScheduled) {
+                scheduler.schedule(this::round, ROUND_NANOS);
+            }
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package dev.coracle.store.internal.client;
+
+import dev.coracle.RaftException;
+import dev.coracle.store.internal.model.Reply;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
+
+/**
+ * Limits the number and size of a process's pending requests, so that lease renewals still fit within the cluster's own
+ * limits. Thread-safe.
+ */
+final class PendingRequestQuota {
+    private static final int MAX_REQUESTS = 4096;
+
+    private final long maxBytes;
+    private final StoreStepScheduler scheduler;
+    private int requests;
+    private long bytes;
+
+    PendingRequestQuota(long maxBytes, StoreStepScheduler scheduler) {
+        this.maxBytes = maxBytes;
+        this.scheduler = scheduler;
+    }
+
+    /**
+     * Sends a request, or fails as overloaded if the quota is used up. The request's share of the quota is released
+     * before the returned future completes.
+     */
+    CompletableFuture<Reply> within(int sizeBytes, Supplier<CompletableFuture<Reply>> request) {
+        Room room = new Room(sizeBytes);
+        if (!maybeTake(room)) {
+            return CompletableFuture.failedFuture(StoreFailures.retryable(
+                    RaftException.Kind.OVERLOADED,
+                    "this process has " + MAX_REQUESTS + " requests or " + maxBytes
+                            + " bytes of them pending, which is the limit; wait for some to end"));
+        }
+        try {
+            CompletableFuture<Reply> pending = request.get();
+            scheduler.whenDone(pending, () -> {
+                release(room);
+                try {
+                    room.outcome.complete(pending.join());
+                } catch (CompletionException failure) {
+                    room.outcome.completeExceptionally(StoreFailures.cause(failure));
+                }
+            });
+        } catch (RuntimeException | Error thrown) {
+            release(room);
+            StoreStepScheduler.failing(room.outcome).accept(thrown);
+        }
+        return room.outcome;
+    }
+
+    private synchronized boolean maybeTake(Room room) {
+        room.taken = requests < MAX_REQUESTS && bytes + room.sizeBytes <= maxBytes;
+        if (room.taken) {
+            requests++;
+            bytes += room.sizeBytes;
+        }
+        return room.taken;
+    }
+
+    private synchronized void release(Room room) {
+        if (room.taken) {
+            room.taken = false;
+            requests--;
+            bytes -= room.sizeBytes;
+        }
+    }
+
+    /** One request's share of the quota. It is released only once, even if the releasing step runs again. */
+    private static final class Room {
+        final int sizeBytes;
+        final CompletableFuture<Reply> outcome = new CompletableFuture<>();
+        boolean taken;
+
+        Room(int sizeBytes) {
+            this.sizeBytes = sizeBytes;
+        }
+    }
+}

@@ -1,0 +1,63 @@
+package dev.coracle.store.internal.client;
+
+import dev.coracle.ClientSession;
+import dev.coracle.Raft;
+import dev.coracle.RaftClient;
+import dev.coracle.store.StoreStatus;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Connects a process that is not a member to the store, through a {@link RaftClient}. */
+public final class RemoteStoreConnection implements StoreConnection {
+    private final RaftClient<Request, Reply> client;
+    private volatile boolean closed;
+
+    public RemoteStoreConnection(RaftClient<Request, Reply> client) {
+        this.client = client;
+    }
+
+    @Override
+    public CompletableFuture<Reply> propose(Request.Command command, Duration timeout) {
+        return client.propose(command, timeout);
+    }
+
+    @Override
+    public CompletableFuture<ClientSession<Request, Reply>> openSession() {
+        return client.openSession();
+    }
+
+    @Override
+    public CompletableFuture<Reply> ask(Request.Question question, Duration timeout) {
+        return client.query(question, timeout);
+    }
+
+    @Override
+    public CompletableFuture<Reply> poll(Request.Question question, Duration timeout) {
+        return client.poll(question, timeout);
+    }
+
+    @Override
+    public boolean hasStopped() {
+        return closed;
+    }
+
+    @Override
+    public Optional<Raft<?, ?, ?>> member() {
+        return Optional.empty();
+    }
+
+    @Override
+    public @Nullable StoreStatus localStatus() {
+        return null;
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        client.close();
+    }
+}

@@ -1,0 +1,70 @@
+package dev.coracle.store.internal.client;
+
+import dev.coracle.RaftException;
+import dev.coracle.RequestObserver;
+import dev.coracle.store.StoreException;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports the application's calls on a store to the {@link RequestObserver}. A nested call is part of the outer call's
+ * trace.
+ */
+public final class StoreCallTracer {
+    private static final String GROUP = "store";
+
+    private final @Nullable RequestObserver observer;
+    private final StoreStepScheduler scheduler;
+
+    StoreCallTracer(@Nullable RequestObserver observer, StoreStepScheduler scheduler) {
+        this.observer = observer;
+        this.scheduler = scheduler;
+    }
+
+    public boolean areOn() {
+        return observer != null;
+    }
+
+    /** Starts a call on the application's thread, and traces it until the returned future completes. */
+    public <T> CompletableFuture<T> of(RequestObserver.Kind kind, Supplier<CompletableFuture<T>> begin) {
+        RequestObserver.Trace trace =
+                observer == null || TracedCall.current() != null ? null : observer.onStart(kind, GROUP);
+        if (trace == null) {
+            return begin.get();
+        }
+        TracedCall call = new TracedCall(trace);
+        try {
+            CompletableFuture<T> result = TracedCall.within(call, begin);
+            // Observe the inner future, so that the application's callbacks do not delay the end of the trace.
+            scheduler.whenDone(
+                    result instanceof ApplicationFuture<T> shown ? shown.outcome : result,
+                    (value, failure) -> call.end(
+                            isNotAcquired(kind, value, failure)
+                                    ? RequestObserver.Trace.NOT_ACQUIRED
+                                    : outcomeOf(failure)),
+                    thrown -> call.end(outcomeOf(thrown)));
+            return result;
+        } catch (RuntimeException | Error thrown) {
+            call.end(outcomeOf(thrown));
+            throw thrown;
+        }
+    }
+
+    private static boolean isNotAcquired(
+            RequestObserver.Kind kind, @Nullable Object value, @Nullable Throwable failure) {
+        return kind == RequestObserver.Kind.LOCK
+                && (Optional.empty().equals(value) || failure instanceof CancellationException);
+    }
+
+    private static String outcomeOf(@Nullable Throwable failure) {
+        if (failure == null) {
+            return RequestObserver.Trace.OK;
+        }
+        return StoreFailures.cause(failure) instanceof StoreException refusal
+                ? refusal.kind().name()
+                : RaftException.of(failure).kind().name();
+    }
+}

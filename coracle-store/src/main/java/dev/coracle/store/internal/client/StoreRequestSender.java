@@ -1,0 +1,231 @@
+package dev.coracle.store.internal.client;
+
+import dev.coracle.Raft;
+import dev.coracle.RaftException;
+import dev.coracle.RequestObserver;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.wire.Wire;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Validates requests and sends them to the cluster. Retries them while the store is starting or after a session has
+ * expired, and converts refusals to {@link StoreException}s. Thread-safe.
+ */
+public final class StoreRequestSender {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreLogging.NAME);
+
+    private static final long WARNING_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private final StoreConnection cluster;
+    private final StoreStepScheduler scheduler;
+    private final Duration timeout;
+    private final SessionPool sessions;
+    private final PendingRequestQuota quota;
+    private final LongPollSender polls;
+    private final StoreCallTracer traces;
+    private final AtomicLong nextWarningNanos;
+    private volatile boolean closed;
+
+    public StoreRequestSender(
+            StoreConnection cluster,
+            StoreStepScheduler scheduler,
+            Duration timeout,
+            @Nullable RequestObserver observer) {
+        traces = new StoreCallTracer(observer, scheduler);
+        this.cluster = cluster;
+        this.scheduler = scheduler;
+        this.timeout = timeout;
+        sessions = new SessionPool(cluster, scheduler, timeout);
+        quota = new PendingRequestQuota(32 << 20, scheduler);
+        polls = new LongPollSender(cluster, scheduler, this::hasStopped, this::warnOfRetry);
+        nextWarningNanos = new AtomicLong(scheduler.nanoTime());
+    }
+
+    public Duration timeout() {
+        return timeout;
+    }
+
+    /** Returns the scheduler on which callers run the steps that follow a request. */
+    public StoreStepScheduler scheduler() {
+        return scheduler;
+    }
+
+    /**
+     * Proposes a command in a client session, which retries it as needed and ensures that it is applied at most once.
+     */
+    public CompletableFuture<Reply> once(Request.Command command, Duration limit) {
+        return send(command, limit, timeLeft -> sessions.propose(command, timeLeft));
+    }
+
+    /** Proposes a command without a session. An unknown outcome is reported to the caller. */
+    public CompletableFuture<Reply> propose(Request.Command command, Duration limit) {
+        return send(command, limit, timeLeft -> cluster.propose(command, timeLeft.get()));
+    }
+
+    /**
+     * Proposes an idempotent command, such as a lease renewal. It needs no session, and is resent if the leader
+     * changes.
+     */
+    public CompletableFuture<Reply> repeat(Request.Command command, Duration limit) {
+        return send(
+                command,
+                limit,
+                timeLeft -> IdempotentCommandResender.send(cluster, scheduler, command, timeLeft.get()));
+    }
+
+    public CompletableFuture<Reply> ask(Request.Question question) {
+        return send(question, timeout, timeLeft -> cluster.ask(question, timeLeft.get()));
+    }
+
+    /** Runs a query that is exempt from the quota. Only for the few reads that verify this process's lock holds. */
+    public CompletableFuture<Reply> check(Request.Question question, Duration limit) {
+        return begin(timeLeft -> cluster.ask(question, timeLeft.get()), limit);
+    }
+
+    public StoreCallTracer traces() {
+        return traces;
+    }
+
+    public LongPollSender polls() {
+        return polls;
+    }
+
+    /**
+     * Schedules a retry after a short backoff if the failure is temporary, and returns whether it did. If the retry
+     * task throws, it is run again.
+     */
+    public boolean maybeRetry(Throwable failure, Runnable again) {
+        boolean worthIt = !hasStopped() && StoreFailures.isTemporary(failure);
+        if (worthIt) {
+            warnOfRetry(failure);
+            scheduler.schedule(again, PAUSE_NANOS);
+        }
+        return worthIt;
+    }
+
+    /** Logs a retry, since the application has no other way to learn why a lock or a watch makes no progress. */
+    private void warnOfRetry(Throwable failure) {
+        maybeWarn(
+                "a lock or a watch tries again: " + StoreFailures.cause(failure).getMessage());
+    }
+
+    /** Logs a warning, unless one was logged in the last ten seconds. */
+    public void maybeWarn(String text) {
+        long dueNanos = nextWarningNanos.get();
+        long nowNanos = scheduler.nanoTime();
+        if (nowNanos - dueNanos >= 0 && nextWarningNanos.compareAndSet(dueNanos, nowNanos + WARNING_NANOS)) {
+            LOG.warn("{}", text);
+        }
+    }
+
+    public boolean hasStopped() {
+        return closed || cluster.hasStopped();
+    }
+
+    /** Refuses further requests, and closes the sessions. */
+    public CompletableFuture<?> close() {
+        closed = true;
+        return sessions.close();
+    }
+
+    /** Sends one attempt of a request. */
+    private interface Sender {
+        CompletableFuture<Reply> send(Supplier<Duration> timeLeft);
+    }
+
+    private CompletableFuture<Reply> send(Request request, Duration limit, Sender sender) {
+        int sizeBytes;
+        try {
+            sizeBytes = Wire.check(request);
+        } catch (StoreException refusal) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+        Sender paced = timeLeft -> cluster.pace(request, () -> sender.send(timeLeft));
+        return request instanceof Request.Renew
+                ? begin(sender, limit)
+                : quota.within(sizeBytes, () -> begin(paced, limit));
+    }
+
+    private CompletableFuture<Reply> begin(Sender sender, Duration limit) {
+        CompletableFuture<Reply> outcome = new CompletableFuture<>();
+        try {
+            tryOnce(sender, scheduler.nanoTime() + limit.toNanos(), outcome);
+        } catch (Error thrown) {
+            StoreStepScheduler.failing(outcome).accept(thrown);
+        }
+        return outcome;
+    }
+
+    private void tryOnce(Sender sender, long deadlineNanos, CompletableFuture<Reply> outcome) {
+        if (hasStopped()) {
+            outcome.completeExceptionally(StoreFailures.stopped());
+            return;
+        }
+        Supplier<Duration> timeLeft = () -> Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime()));
+        scheduler.whenAnswered(
+                sender.send(timeLeft),
+                // Allow extra time, because a session may have to be opened first.
+                timeLeft.get().plus(timeout),
+                (reply, failure) -> {
+                    if (failure != null) {
+                        onFailure(failure, sender, deadlineNanos, outcome);
+                    } else if (reply instanceof Reply.Refused refused) {
+                        outcome.completeExceptionally(new StoreException(refused.kind(), refused.text()));
+                    } else {
+                        outcome.complete(reply);
+                    }
+                },
+                StoreStepScheduler.failing(outcome));
+    }
+
+    private void onFailure(Throwable failure, Sender sender, long deadlineNanos, CompletableFuture<Reply> outcome) {
+        RaftException raft = RaftException.of(failure);
+        boolean expired = raft.kind() == RaftException.Kind.SESSION_EXPIRED
+                && raft.certainty() != RaftException.Certainty.UNKNOWN;
+        if (!expired && !StoreRefusalPhrase.STARTING.matches(failure)) {
+            outcome.completeExceptionally(StoreFailures.orFull(raft));
+        } else if (deadlineNanos - scheduler.nanoTime() <= PAUSE_NANOS) {
+            if (expired) {
+                outcome.completeExceptionally(StoreFailures.retryable(raft.kind(), String.valueOf(raft.getMessage())));
+            } else {
+                failAsNotStarted(outcome);
+            }
+        } else {
+            scheduler.schedule(
+                    () -> tryOnce(sender, deadlineNanos, outcome),
+                    expired ? 0 : PAUSE_NANOS,
+                    StoreStepScheduler.failing(outcome));
+        }
+    }
+
+    /**
+     * Fails a request because the store has not started. A member that still waits for the other initial members has
+     * term 0, and its status request fails with a message that names them; that message is used if available.
+     */
+    private void failAsNotStarted(CompletableFuture<Reply> outcome) {
+        CompletableFuture<?> status = cluster.member()
+                .filter(member -> member.term() == 0)
+                .<CompletableFuture<?>>map(Raft::statusAsync)
+                .orElseGet(() -> CompletableFuture.completedFuture(true));
+        scheduler.whenAnswered(
+                status,
+                Duration.ofNanos(PAUSE_NANOS),
+                (unused, failure) -> outcome.completeExceptionally(StoreFailures.retryable(
+                        RaftException.Kind.NO_LEADER,
+                        failure != null && RaftException.of(failure).kind() == RaftException.Kind.NO_LEADER
+                                ? String.valueOf(RaftException.of(failure).getMessage())
+                                : "the store has not started in time, or its heaps hold no more writes at once;"
+                                        + " does a majority of its members run?")),
+                StoreStepScheduler.failing(outcome));
+    }
+}

@@ -1,0 +1,214 @@
+package dev.coracle.store.internal.client;
+
+import dev.coracle.store.Event;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Op;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.Watch;
+import dev.coracle.store.internal.model.KeyNames;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages the open watches of a process. Each watch long-polls for its next events after its listener has handled the
+ * previous ones. A watch ends if a step throws, so it never skips events. Thread-safe.
+ */
+public final class WatchManager {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreLogging.NAME);
+
+    private final StoreRequestSender requests;
+    private final StoreStepScheduler scheduler;
+    private final Executor listeners;
+    private final Set<Subscription> open = Collections.synchronizedSet(new LinkedHashSet<>());
+
+    public WatchManager(StoreRequestSender requests, Executor callbacks) {
+        this.requests = requests;
+        scheduler = requests.scheduler();
+        listeners = new ListenerExecutor(callbacks);
+    }
+
+    /** Starts a watch that delivers all events from the given revision on, with one listener call per revision. */
+    public Watch follow(Span span, long fromRevision, Consumer<List<Event>> onEvents) {
+        Subscription watch = new Subscription(span, null, onEvents);
+        watch.begin(() -> watch.poll(new Request.Cursor(0, fromRevision, 0)));
+        return watch;
+    }
+
+    /**
+     * Starts a watch that delivers the current content of the key range, and then its events. If events were lost to
+     * compaction, it delivers the content again.
+     */
+    public Watch mirror(Span span, Consumer<List<KeyValue>> onContent, Consumer<List<Event>> onEvents) {
+        Subscription watch = new Subscription(span, onContent, onEvents);
+        watch.begin(() -> watch.load(onContent));
+        return watch;
+    }
+
+    public void close() {
+        List.copyOf(open).forEach(Subscription::close);
+    }
+
+    private final class Subscription implements Watch {
+        private final Span span;
+        private final @Nullable Consumer<List<KeyValue>> onContent;
+        private final Consumer<List<Event>> onEvents;
+        private final CompletableFuture<Watch> ended = new CompletableFuture<>();
+
+        /**
+         * Completes with true when the watch fails or is closed. Unlike failing {@link #ended}, this allocates no
+         * memory.
+         */
+        private final CompletableFuture<Boolean> over = new CompletableFuture<>();
+
+        private volatile @Nullable Throwable endedBy;
+
+        /** The most recent long poll, which is canceled when the watch ends. */
+        private volatile @Nullable CompletableFuture<Reply> polled;
+
+        /** The future that {@link #ended()} returned last. Guarded by {@code this}. */
+        private @Nullable CompletableFuture<Watch> shown;
+
+        /**
+         * The events of a revision that has been only partly received. No locking is needed, because the polls run one
+         * at a time.
+         */
+        private final List<Event> incomplete = new ArrayList<>();
+
+        Subscription(Span span, @Nullable Consumer<List<KeyValue>> onContent, Consumer<List<Event>> onEvents) {
+            this.span = span;
+            this.onContent = onContent;
+            this.onEvents = onEvents;
+        }
+
+        void begin(Runnable first) {
+            scheduler.whenDone(over, this::finish);
+            try {
+                open.add(this);
+                first.run();
+            } catch (RuntimeException | Error thrown) {
+                fail(thrown);
+            }
+        }
+
+        void load(Consumer<List<KeyValue>> listener) {
+            incomplete.clear();
+            step(() -> PagedRead.of(requests, Op.get(span)), () -> load(listener), content -> {
+                listener.accept(content.result().entries());
+                poll(new Request.Cursor(content.clusterId(), content.result().revision() + 1, 0));
+            });
+        }
+
+        void poll(Request.Cursor from) {
+            step(() -> ask(from), () -> poll(from), reply -> {
+                Reply.Changes changes = (Reply.Changes) reply;
+                for (Event event : changes.events()) {
+                    deliverBefore(event.revision());
+                    incomplete.add(event);
+                }
+                deliverBefore(changes.next().revision());
+                poll(changes.next());
+            });
+        }
+
+        private CompletableFuture<Reply> ask(Request.Cursor from) {
+            CompletableFuture<Reply> poll = requests.polls().poll(new Request.AwaitChanges(span, from));
+            polled = poll;
+            if (over.isDone()) {
+                poll.cancel(false);
+            }
+            return poll;
+        }
+
+        private void deliverBefore(long revision) {
+            if (!incomplete.isEmpty() && incomplete.get(0).revision() < revision) {
+                List<Event> events = List.copyOf(incomplete);
+                incomplete.clear();
+                if (!over.isDone()) {
+                    onEvents.accept(events);
+                }
+            }
+        }
+
+        /** Sends a request, and passes its result to {@code next} on a listener thread. */
+        private <T> void step(Supplier<CompletableFuture<T>> request, Runnable again, Consumer<T> next) {
+            if (over.isDone()) {
+                return;
+            }
+            scheduler.whenDone(
+                    request.get(),
+                    (result, failure) -> listeners.execute(() -> {
+                        try {
+                            if (over.isDone()) {
+                                return;
+                            }
+                            if (failure == null) {
+                                next.accept(result);
+                            } else {
+                                onFailure(failure, again);
+                            }
+                        } catch (Throwable thrown) {
+                            fail(thrown);
+                        }
+                    }),
+                    this::fail);
+        }
+
+        private void onFailure(Throwable failure, Runnable again) {
+            if (onContent != null && StoreFailures.is(StoreException.Kind.COMPACTED, failure)) {
+                load(onContent);
+            } else if (!requests.maybeRetry(failure, again)) {
+                fail(StoreFailures.cause(failure));
+            }
+        }
+
+        private void fail(Throwable failure) {
+            if (!over.isDone()) {
+                endedBy = failure;
+                over.complete(true);
+            }
+        }
+
+        private void finish() {
+            open.remove(this);
+            CompletableFuture<Reply> last = polled;
+            if (last != null) {
+                last.cancel(false);
+            }
+            Throwable failure = endedBy;
+            if (failure == null) {
+                ended.complete(this);
+            } else if (ended.completeExceptionally(new CompletionException(failure))) {
+                LOG.warn("the watch of {} has ended", KeyNames.quote(span.key()), failure);
+            }
+        }
+
+        @Override
+        public synchronized CompletableFuture<Watch> ended() {
+            // Reuse the copy unless it is done, because each copy stays in memory until the watch ends.
+            if (shown == null || shown.isDone()) {
+                shown = scheduler.forApplication(ended);
+            }
+            return shown;
+        }
+
+        @Override
+        public void close() {
+            over.complete(true);
+            finish();
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package dev.coracle.store.internal.facade;
+
+import dev.coracle.RaftException;
+import dev.coracle.store.internal.client.ApplicationFuture;
+import dev.coracle.store.internal.client.StoreStepScheduler;
+import dev.coracle.store.internal.client.TracedCall;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An asynchronous call that runs application code, such as a codec, after a request completes. That code may block or
+ * throw, so it runs on the callback executor, and its exceptions fail the call unwrapped.
+ */
+final class AsyncStoreCall<R> {
+    /** The future that is returned to the application. No further step starts after it has completed. */
+    final ApplicationFuture<R> result;
+
+    private final StoreStepScheduler scheduler;
+    private final @Nullable TracedCall traced = TracedCall.current();
+
+    AsyncStoreCall(StoreStepScheduler scheduler) {
+        this.scheduler = scheduler;
+        result = new ApplicationFuture<>(scheduler.callbacks());
+    }
+
+    /** Completes the call with the result of applying a function to a request's response. */
+    <T> CompletableFuture<R> endWith(CompletableFuture<T> request, Function<T, R> function) {
+        after(request, answer -> result.complete(function.apply(answer)));
+        return result;
+    }
+
+    /**
+     * Runs a step after a request succeeds, or fails the call if the request fails. The step must complete the result
+     * or schedule another step.
+     */
+    <T> void after(CompletableFuture<T> request, Consumer<T> step) {
+        scheduler.whenDone(
+                request,
+                (answer, failure) -> {
+                    if (failure == null) {
+                        scheduler.callbacks().execute(() -> run(step, answer));
+                    } else {
+                        result.publish(CompletableFuture.failedFuture(failure));
+                    }
+                },
+                thrown -> result.publish(CompletableFuture.failedFuture(RaftException.of(thrown))));
+    }
+
+    /** Sends a request as part of this call's trace. */
+    <T> CompletableFuture<T> send(Supplier<CompletableFuture<T>> request) {
+        return TracedCall.within(traced, request);
+    }
+
+    private <T> void run(Consumer<T> step, T answer) {
+        try {
+            if (!result.isDone()) {
+                step.accept(answer);
+            }
+        } catch (Throwable thrown) {
+            result.completeExceptionally(thrown);
+        }
+    }
+}

@@ -1,0 +1,365 @@
+package dev.coracle.store.internal.lock;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.client.LocalWaiterQueues;
+import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreRequestSender;
+import dev.coracle.store.internal.client.StoreStepScheduler;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call to acquire a lock or a permit. It adds a {@link LockClaim} to the queue, waits until the claim is first, and
+ * starts over if the claim is lost. If a step throws, the call fails and its claim is withdrawn.
+ */
+final class LockAcquisition {
+    /** The timeout of a call that waits indefinitely. */
+    static final long FOREVER = Long.MAX_VALUE;
+
+    private static final long FIRST_ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /**
+     * The first interval between deadline checks; later ones double. A single timer task for a distant deadline would
+     * keep a finished acquisition in memory.
+     */
+    private static final long FIRST_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /**
+     * The number of requests in a process's first attempt: reading the lock, creating the lease and putting the key.
+     * Each gets the full request timeout.
+     */
+    private static final int FIRST_REQUESTS = 3;
+
+    /** A successful acquisition: the claim, and the create revision of its key as the fencing token. */
+    record Won(LockClaim claim, long token) {}
+
+    /** The result of the call, which is empty if it timed out. Completing this future externally aborts the call. */
+    final CompletableFuture<Optional<Won>> outcome = new CompletableFuture<>();
+
+    private final LockAdmissionRule admission;
+    private final Span rivals;
+    private final ByteString value;
+    private final long timeoutNanos;
+    private final long startNanos;
+
+    /**
+     * Whether the cluster has not yet responded to any acquisition of this process. Such attempts get more time, since
+     * they also connect and load classes.
+     */
+    private final boolean isFirstContact;
+
+    /** How long after the start to wait for the cluster's first response, even if the caller's timeout is shorter. */
+    private volatile long firstAnswerNanos;
+
+    private final LeaseKeeper keeper;
+    private final StoreRequestSender requests;
+    private final StoreStepScheduler scheduler;
+    private final LocalWaiterQueues localQueues;
+    private final LockClaimFactory claims;
+    private final Consumer<Throwable> onError = StoreStepScheduler.failing(outcome);
+
+    /**
+     * The claim in the queue, or null. It is set before {@link #outcome} is checked, and read after the outcome
+     * completes, so that one of two racing threads always withdraws it.
+     */
+    private final AtomicReference<@Nullable LockClaim> current = new AtomicReference<>();
+
+    private volatile boolean answered;
+
+    LockAcquisition(
+            LockAdmissionRule admission,
+            ByteString value,
+            long timeoutNanos,
+            LeaseKeeper keeper,
+            StoreRequestSender requests,
+            StoreStepScheduler scheduler,
+            LockClaimFactory claims) {
+        this.admission = admission;
+        this.value = value;
+        this.timeoutNanos = timeoutNanos;
+        this.keeper = keeper;
+        this.requests = requests;
+        this.scheduler = scheduler;
+        this.claims = claims;
+        rivals = admission.rivals();
+        localQueues = requests.polls().localQueues();
+        startNanos = scheduler.nanoTime();
+        isFirstContact = !claims.wasAnswered() && requests.timeout().toNanos() > FIRST_ANSWER_NANOS;
+        firstAnswerNanos = isFirstContact ? requests.timeout().toNanos() : FIRST_ANSWER_NANOS;
+    }
+
+    void begin() {
+        try {
+            scheduler.whenDone(outcome, (won, failure) -> withdrawUnlessWon(), thrown -> withdrawUnlessWon());
+            if (timeoutNanos != FOREVER) {
+                watchDeadline();
+            }
+            if (timeoutNanos == 0) {
+                enqueueIfFree();
+            } else {
+                enqueue();
+            }
+        } catch (RuntimeException | Error thrown) {
+            onError.accept(thrown);
+        }
+    }
+
+    private void withdrawUnlessWon() {
+        LockClaim claim = current.getAndSet(null);
+        if (claim != null) {
+            var unused = claim.withdraw();
+        }
+    }
+
+    private void watchDeadline() {
+        if (requests.hasStopped()) {
+            outcome.completeExceptionally(StoreFailures.stopped());
+        } else if (!maybeGiveUp()) {
+            long passedNanos = scheduler.nanoTime() - startNanos;
+            long nextNanos = passedNanos < timeoutNanos ? timeoutNanos : firstAnswerNanos;
+            long stepNanos = Math.max(FIRST_STEP_NANOS, passedNanos);
+            scheduler.schedule(this::watchDeadline, Math.min(nextNanos - passedNanos, stepNanos), onError);
+        }
+    }
+
+    /** Ends the call if its timeout has expired, and returns whether the call has ended. */
+    private boolean maybeGiveUp() {
+        if (scheduler.nanoTime() - startNanos >= (answered ? timeoutNanos : Math.max(timeoutNanos, firstAnswerNanos))) {
+            if (!answered && !outcome.isDone()) {
+                requests.maybeWarn(
+                        "an attempt to acquire a lock or a permit gave up without an answer from the cluster, so it may be free");
+            }
+            outcome.complete(Optional.empty());
+        }
+        return outcome.isDone();
+    }
+
+    private void onProgress() {
+        if (isFirstContact) {
+            long limitNanos = requests.timeout().toNanos();
+            firstAnswerNanos =
+                    limitNanos + Math.min((FIRST_REQUESTS - 1) * limitNanos, scheduler.nanoTime() - startNanos);
+        }
+    }
+
+    private void enqueueIfFree() {
+        if (outcome.isDone()) {
+            return;
+        }
+        scheduler.whenDone(
+                admission.mayBeFree(),
+                (free, failure) -> {
+                    if (failure != null) {
+                        retryOrFail(failure, this::enqueueIfFree);
+                    } else if (free) {
+                        onProgress();
+                        enqueue();
+                    } else {
+                        claims.onAnswer();
+                        outcome.complete(Optional.empty());
+                    }
+                },
+                onError);
+    }
+
+    private void enqueue() {
+        if (outcome.isDone()) {
+            return;
+        }
+        scheduler.whenDone(
+                keeper.lease(),
+                (lease, failure) -> {
+                    if (failure == null) {
+                        onProgress();
+                        enqueue(lease);
+                    } else {
+                        retryOrFail(failure, this::enqueue);
+                    }
+                },
+                onError);
+    }
+
+    private void enqueue(ProcessLease lease) {
+        LockClaim claim = claims.create(lease, admission);
+        Op.Txn txn = admission.entry(Op.put(claim.waitingKey, value).withLease(lease.id), timeoutNanos != 0);
+        if (outcome.isDone() || !lease.maybeAdd(claim)) {
+            later(this::enqueue);
+            return;
+        }
+        current.set(claim);
+        try {
+            scheduler.whenDone(
+                    claim.place(txn, keeper.ttl()), (result, failure) -> onPlaced(claim, result, failure), onError);
+            scheduler.whenDone(claim.lost, (reason, failure) -> beginAgain(claim), onError);
+        } finally {
+            if (outcome.isDone()) {
+                withdrawUnlessWon();
+            }
+        }
+    }
+
+    private void onPlaced(LockClaim claim, Result.Txn result, @Nullable Throwable failure) {
+        if (failure != null) {
+            if (!claim.lease.isValid()) {
+                beginAgain(claim);
+            } else if (isCurrent(claim)) {
+                retryOrFail(failure, () -> beginAgain(claim));
+            }
+            return;
+        }
+        claims.onAnswer();
+        try {
+            if (admission.isFree(result)) {
+                admit(claim, result.revision(), true);
+                return;
+            }
+        } catch (StoreException refusal) {
+            outcome.completeExceptionally(refusal);
+        }
+        answered = true;
+        if (!maybeGiveUp()) {
+            awaitOlderOnes(claim, result.revision());
+        }
+    }
+
+    /** Waits until the claim is the oldest one of this process in the queue. */
+    private void awaitOlderOnes(LockClaim claim, long createRevision) {
+        Runnable leave = () -> localQueues.leave(rivals, createRevision);
+        // Register the cleanup before joining, so that an error cannot leave this waiter blocking the local queue.
+        scheduler.whenDone(claim.lost, leave);
+        CompletableFuture<Boolean> oldest = localQueues.join(rivals, createRevision);
+        if (claim.lost.isDone()) {
+            leave.run();
+        } else {
+            scheduler.whenDone(oldest, (first, failure) -> awaitTurn(claim, createRevision), onError);
+        }
+    }
+
+    private void awaitTurn(LockClaim claim, long createRevision) {
+        // If the lease is lost, each of its claims is notified and starts over, so there is nothing to do here.
+        if (!isCurrent(claim) || !claim.lease.isValid()) {
+            return;
+        }
+        CompletableFuture<Reply> poll =
+                requests.polls().poll(new Request.AwaitTurn(rivals, claim.waitingKey, createRevision));
+        if (poll.isDone()) {
+            // Continue in a new task to avoid deep recursion: a whole queue may finish together, each waiter waking the
+            // next.
+            later(() -> takeTurn(claim, createRevision, poll));
+        } else {
+            takeTurn(claim, createRevision, poll);
+        }
+    }
+
+    private void takeTurn(LockClaim claim, long createRevision, CompletableFuture<Reply> poll) {
+        scheduler.whenDone(
+                poll,
+                (turn, failure) -> {
+                    if (failure != null) {
+                        retryOrFail(failure, () -> awaitTurn(claim, createRevision));
+                    } else if (turn == Reply.Turn.FIRST) {
+                        // Do not wake others for a semaphore's first waiter, which has not admitted any of them yet.
+                        leaveQueue(claim, createRevision, !claim.movesKey());
+                    } else if (turn == Reply.Turn.GONE && claim.movesKey()) {
+                        leaveQueue(claim, createRevision, true);
+                    } else if (turn == Reply.Turn.GONE) {
+                        beginAgain(claim);
+                    } else {
+                        awaitTurn(claim, createRevision);
+                    }
+                },
+                onError);
+    }
+
+    /**
+     * Admits the claim and removes it from the local queue.
+     *
+     * @param inGroup whether other waiters may have become eligible together with this one
+     */
+    private void leaveQueue(LockClaim claim, long createRevision, boolean inGroup) {
+        admit(claim, createRevision, false);
+        if (inGroup && admission.admitsGroups() && localQueues.isNextAsleep(rivals, createRevision)) {
+            wakeGroup();
+        }
+        localQueues.leave(rivals, createRevision);
+    }
+
+    /**
+     * Wakes all local waiters that are older than every conflicting key, so that they poll concurrently. If the read
+     * fails, they poll one after another.
+     */
+    private void wakeGroup() {
+        scheduler.whenDone(
+                requests.ask(new Request.Read(Op.all(LockKeyRange.oldest(rivals, 1)))),
+                (reply, failure) -> {
+                    if (failure == null) {
+                        Result.Get read = (Result.Get)
+                                ((Reply.Ran) reply).result().results().get(0);
+                        localQueues.wakeBefore(
+                                rivals,
+                                read.first().map(KeyValue::createRevision).orElse(read.revision() + 1));
+                    }
+                },
+                thrown -> {});
+    }
+
+    private void admit(LockClaim claim, long createRevision, boolean free) {
+        if (!isCurrent(claim)) {
+            return;
+        }
+        scheduler.whenDone(
+                admission.admit(claim, createRevision, free),
+                (token, failure) -> {
+                    if (failure != null) {
+                        retryOrFail(failure, () -> admit(claim, createRevision, free));
+                    } else if (token.isPresent()) {
+                        win(claim, token.getAsLong());
+                    } else {
+                        beginAgain(claim);
+                    }
+                },
+                onError);
+    }
+
+    private void later(Runnable step) {
+        scheduler.schedule(step, 0, onError);
+    }
+
+    private boolean isCurrent(LockClaim claim) {
+        return claim.equals(current.get());
+    }
+
+    private void win(LockClaim claim, long token) {
+        // Allocate first, so that nothing can fail while the claim has no owner.
+        Optional<Won> won = Optional.of(new Won(claim, token));
+        if (!claim.lease.isValid()) {
+            beginAgain(claim);
+        } else if (current.compareAndSet(claim, null) && !outcome.complete(won)) {
+            var unused = claim.withdraw();
+        }
+    }
+
+    private void beginAgain(LockClaim claim) {
+        if (current.compareAndSet(claim, null)) {
+            var unused = claim.withdraw();
+            enqueue();
+        }
+    }
+
+    private void retryOrFail(Throwable failure, Runnable again) {
+        if (!requests.maybeRetry(failure, () -> later(again))) {
+            outcome.completeExceptionally(requests.hasStopped() ? StoreFailures.stopped() : failure);
+        }
+    }
+}

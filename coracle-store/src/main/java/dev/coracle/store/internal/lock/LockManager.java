@@ -1,0 +1,234 @@
+package dev.coracle.store.internal.lock;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.RequestObserver;
+import dev.coracle.store.Election;
+import dev.coracle.store.FencedLock;
+import dev.coracle.store.FencedReadWriteLock;
+import dev.coracle.store.FencedSemaphore;
+import dev.coracle.store.Hold;
+import dev.coracle.store.Keys;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreActivity;
+import dev.coracle.store.StoreStatus;
+import dev.coracle.store.internal.client.StoreLogging;
+import dev.coracle.store.internal.client.StoreRequestSender;
+import dev.coracle.store.internal.client.StoreStepScheduler;
+import dev.coracle.store.internal.client.WatchManager;
+import dev.coracle.store.internal.model.KeyNames;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Creates the locks, elections and semaphores of one process, and counts their holders and waiters. Thread-safe. */
+public final class LockManager {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreLogging.NAME);
+
+    /** Longer timeouts are capped at this value, to avoid arithmetic overflow. */
+    private static final Duration MAX_TIMEOUT = Duration.ofDays(36_500);
+
+    private final StoreRequestSender requests;
+    private final StoreStepScheduler scheduler;
+    private final LeaseKeeper keeper;
+    private final ReentrantHoldCounts threadHolds = new ReentrantHoldCounts();
+    private final LockClaimFactory claims;
+    private final AtomicInteger holders = new AtomicInteger();
+    private final AtomicInteger waiters = new AtomicInteger();
+    private final AtomicLong lostHolds = new AtomicLong();
+
+    public LockManager(StoreRequestSender requests, StoreStepScheduler scheduler, LeaseKeeper keeper) {
+        this.requests = requests;
+        this.scheduler = scheduler;
+        claims = new LockClaimFactory(requests);
+        this.keeper = keeper;
+    }
+
+    /** Returns the lock whose keys have the prefix {@code name/}. */
+    public FencedLock lock(String name) {
+        return new QueuedLock(exclusive(name), threadHolds);
+    }
+
+    private AcquisitionQueue exclusive(String name) {
+        Span queue = Span.prefix(KeyNames.utf8("name", name + "/"));
+        return new AcquisitionQueue(new FifoAdmissionRule(queue, queue));
+    }
+
+    /** Returns the read-write lock with the given name, which must already be escaped. */
+    public FencedReadWriteLock readWriteLock(String name) {
+        String prefix = KeyNames.READ_WRITE_LOCKS + name + "/";
+        Span all = Span.prefix(KeyNames.utf8("name", prefix));
+        Span readers = Span.prefix(prefix + KeyNames.READ);
+        Span writers = Span.prefix(prefix + KeyNames.WRITE);
+        return new LockPair(
+                QueuedLock.forReaders(
+                        new AcquisitionQueue(new FifoAdmissionRule(readers, writers)), threadHolds, writers),
+                QueuedLock.forWriters(new AcquisitionQueue(new FifoAdmissionRule(writers, all)), threadHolds, readers));
+    }
+
+    private record LockPair(FencedLock readLock, FencedLock writeLock) implements FencedReadWriteLock {}
+
+    /** Returns the semaphore with the given name, which must already be escaped. */
+    public FencedSemaphore semaphore(String name, int permits) {
+        SemaphoreAdmissionRule admission = new SemaphoreAdmissionRule(name, permits, requests);
+        return new QueuedSemaphore(new AcquisitionQueue(admission), admission);
+    }
+
+    public Election election(String name, Keys keys, WatchManager watches) {
+        return new QueuedElection(exclusive(name), keys, watches, scheduler);
+    }
+
+    public StoreActivity activity(@Nullable StoreStatus status) {
+        return new StoreActivity(holders.get(), waiters.get(), lostHolds.get(), status);
+    }
+
+    /** Releases all holds of this process by revoking its lease. */
+    public CompletableFuture<?> close(Duration timeout) {
+        return keeper.close(timeout);
+    }
+
+    static long nanosOf(Duration timeout) {
+        return timeout.isNegative() ? 0 : (timeout.compareTo(MAX_TIMEOUT) > 0 ? MAX_TIMEOUT : timeout).toNanos();
+    }
+
+    /** The queue of one lock, election or semaphore, with methods to join it and wait for a hold. */
+    final class AcquisitionQueue {
+        /** The prefix of the holders' keys. */
+        final Span queue;
+
+        private final LockAdmissionRule admission;
+
+        private AcquisitionQueue(LockAdmissionRule admission) {
+            this.admission = admission;
+            queue = admission.holders();
+        }
+
+        /**
+         * Adds a key with the given value to the queue, and blocks until it holds the lock. Returns empty on timeout.
+         */
+        Optional<QueuedHold> enter(ByteString value, long timeoutNanos) throws InterruptedException {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+            LockAcquisition acquisition = newAcquisition(value, timeoutNanos);
+            try {
+                begin(acquisition);
+                try {
+                    scheduler.await(acquisition.outcome);
+                } catch (InterruptedException e) {
+                    if (acquisition.outcome.complete(Optional.empty())) {
+                        throw e;
+                    }
+                    Thread.currentThread().interrupt();
+                }
+                return finish(acquisition);
+            } catch (Error thrown) {
+                abort(acquisition);
+                throw thrown;
+            }
+        }
+
+        /**
+         * Blocks until the lock is acquired or the timeout expires. Ignores interrupts, but preserves the interrupt
+         * flag.
+         */
+        Optional<QueuedHold> enterUninterruptibly(long timeoutNanos) {
+            LockAcquisition acquisition = newAcquisition(ByteString.EMPTY, timeoutNanos);
+            try {
+                begin(acquisition);
+                return finish(acquisition);
+            } catch (Error thrown) {
+                abort(acquisition);
+                throw thrown;
+            }
+        }
+
+        /**
+         * Acquires the lock asynchronously, without a timeout. The application can abort by completing or canceling the
+         * future.
+         */
+        CompletableFuture<Hold> enterAsync(ByteString value) {
+            return enterAsync(value, LockAcquisition.FOREVER, Optional::orElseThrow);
+        }
+
+        /** Acquires the lock asynchronously. The future completes with an empty result if the timeout expires. */
+        CompletableFuture<Optional<Hold>> enterAsync(ByteString value, Duration timeout) {
+            return enterAsync(value, nanosOf(timeout), hold -> hold.map(Hold.class::cast));
+        }
+
+        private <T> CompletableFuture<T> enterAsync(
+                ByteString value, long timeoutNanos, Function<Optional<QueuedHold>, T> result) {
+            LockAcquisition acquisition = newAcquisition(value, timeoutNanos);
+            CompletableFuture<Optional<QueuedHold>> held = scheduler.map(acquisition.outcome, this::holdOf);
+            try {
+                CompletableFuture<T> shown =
+                        scheduler.forApplication(scheduler.map(held, result), () -> discard(acquisition, held));
+                begin(acquisition);
+                return shown;
+            } catch (Error thrown) {
+                discard(acquisition, held);
+                throw thrown;
+            }
+        }
+
+        /**
+         * Cancels an acquisition whose hold will never reach the application, and releases the hold if it was already
+         * acquired. Idempotent.
+         */
+        private void discard(LockAcquisition acquisition, CompletableFuture<Optional<QueuedHold>> held) {
+            acquisition.outcome.cancel(false);
+            scheduler.whenDone(held, () -> {
+                if (held.isCompletedExceptionally()) {
+                    abort(acquisition);
+                } else if (held.join().isPresent()) {
+                    var unused = held.join().get().giveUp();
+                }
+            });
+        }
+
+        private LockAcquisition newAcquisition(ByteString value, long timeoutNanos) {
+            return new LockAcquisition(admission, value, timeoutNanos, keeper, requests, scheduler, claims);
+        }
+
+        private void begin(LockAcquisition acquisition) {
+            var unused = acquisition.outcome.whenComplete((won, failure) -> waiters.decrementAndGet());
+            waiters.incrementAndGet();
+            var unusedOutcome = requests.traces().of(RequestObserver.Kind.LOCK, () -> {
+                acquisition.begin();
+                return acquisition.outcome;
+            });
+        }
+
+        private Optional<QueuedHold> finish(LockAcquisition acquisition) {
+            return holdOf(scheduler.join(acquisition.outcome));
+        }
+
+        private Optional<QueuedHold> holdOf(Optional<LockAcquisition.Won> outcome) {
+            return outcome.map(won -> {
+                QueuedHold hold = new QueuedHold(
+                        won, scheduler, requests.timeout(), holders::decrementAndGet, reason -> onLoss(won, reason));
+                holders.incrementAndGet();
+                return hold;
+            });
+        }
+
+        /** Aborts an acquisition after an error. The caller gets no hold, so the claim's key must be deleted. */
+        private void abort(LockAcquisition acquisition) {
+            acquisition.outcome.complete(Optional.empty());
+            if (!acquisition.outcome.isCompletedExceptionally()
+                    && acquisition.outcome.join().isPresent()) {
+                var unused = acquisition.outcome.join().get().claim().withdraw();
+            }
+        }
+
+        private void onLoss(LockAcquisition.Won won, String reason) {
+            lostHolds.incrementAndGet();
+            LOG.warn("the hold of {} with token {} is lost: {}", KeyNames.quote(queue.key()), won.token(), reason);
+        }
+    }
+}

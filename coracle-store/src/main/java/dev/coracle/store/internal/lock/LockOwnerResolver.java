@@ -1,0 +1,128 @@
+package dev.coracle.store.internal.lock;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Contender;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Keys;
+import dev.coracle.store.Lease;
+import dev.coracle.store.LockState;
+import dev.coracle.store.Op;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.client.StoreFailures;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Looks up the processes that own the keys of locks, to describe holders and waiters. An instance serves one call, and
+ * reads each process's keys only once. Thread-safe.
+ */
+final class LockOwnerResolver {
+    private static final int MAX_TEXT_CHARS = 200;
+
+    /**
+     * The length at which values are truncated. A value of {@link ProcessInfoKeys} is always shorter, but any client can
+     * write longer ones.
+     */
+    private static final int MAX_VALUE_BYTES = 16 << 10;
+
+    private final Keys keys;
+    private final LeaseKeeper keeper;
+    private final Map<ByteString, CompletableFuture<Optional<String>>> values = new ConcurrentHashMap<>();
+    private final Map<Long, ProcessLease.Held> ownHolds;
+
+    LockOwnerResolver(Keys keys, LeaseKeeper keeper) {
+        this.keys = keys;
+        this.keeper = keeper;
+        ownHolds = keeper.holdsByToken();
+    }
+
+    CompletableFuture<Contender> waiter(LockKeyRange queue, KeyValue entry) {
+        return describe(queue, entry, null, "");
+    }
+
+    CompletableFuture<Contender> holder(LockKeyRange queue, KeyValue entry) {
+        if (queue.kind() == LockState.Kind.SHEDLOCK) {
+            return task(entry);
+        }
+        CompletableFuture<Optional<String>> value = queue.kind() == LockState.Kind.LOCK
+                ? value(entry.key())
+                : CompletableFuture.completedFuture(Optional.empty());
+        return since(entry)
+                .thenCompose(since ->
+                        value.thenCompose(text -> describe(queue, entry, since.orElse(null), text.orElse(""))));
+    }
+
+    private CompletableFuture<Contender> describe(
+            LockKeyRange queue, KeyValue entry, @Nullable Instant since, String value) {
+        return value(ProcessInfoKeys.name(entry.lease()))
+                .thenApply(name -> new Contender(
+                        entry.createRevision(),
+                        entry.lease(),
+                        name.isPresent() ? Contender.Origin.NAMED : Contender.Origin.UNKNOWN,
+                        name.map(LockOwnerResolver::shorten).orElse(null),
+                        since,
+                        queue.isReader(entry),
+                        shorten(value)));
+    }
+
+    private CompletableFuture<Optional<Instant>> since(KeyValue entry) {
+        long token = entry.createRevision();
+        ProcessLease.Held own = ownHolds.get(token);
+        return own != null && own.claim().key.equals(entry.key())
+                ? CompletableFuture.completedFuture(Optional.of(Instant.ofEpochMilli(own.sinceMillis())))
+                : value(ProcessInfoKeys.times(entry.lease(), ProcessInfoKeys.groupOf(token)))
+                        .thenApply(times -> times.map(text -> ProcessInfoKeys.since(text, token)));
+    }
+
+    /**
+     * Describes the holder of a ShedLock key. The value begins with the host name. The lease is never renewed, and each
+     * put creates a new one, so its age gives the start time of a key that was put once.
+     */
+    private CompletableFuture<Contender> task(KeyValue entry) {
+        CompletableFuture<Optional<Instant>> since = entry.version() > 1
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : keys.lease(entry.lease())
+                        .thenApply(this::granted)
+                        .exceptionallyCompose(failure -> StoreFailures.is(StoreException.Kind.LEASE_NOT_FOUND, failure)
+                                ? CompletableFuture.completedFuture(Optional.empty())
+                                : CompletableFuture.failedFuture(failure));
+        return value(entry.key())
+                .thenCombine(
+                        since,
+                        (value, time) -> new Contender(
+                                entry.createRevision(),
+                                entry.lease(),
+                                Contender.Origin.SHEDLOCK,
+                                value.map(text -> shorten(text.split(" ", 2)[0]))
+                                        .orElse(null),
+                                time.orElse(null),
+                                false,
+                                ""));
+    }
+
+    private Optional<Instant> granted(Lease lease) {
+        return Optional.of(Instant.ofEpochMilli(
+                keeper.timeMillis() - lease.ttl().minus(lease.remaining()).toMillis()));
+    }
+
+    private CompletableFuture<Optional<String>> value(ByteString key) {
+        return values.computeIfAbsent(
+                key,
+                unused -> keys.get(Op.get(Span.of(key)))
+                        .thenApply(result -> result.first()
+                                .map(KeyValue::value)
+                                .map(value -> value.substring(0, Math.min(value.size(), MAX_VALUE_BYTES))
+                                        .toStringUtf8())));
+    }
+
+    private static String shorten(String text) {
+        return text.codePointCount(0, text.length()) <= MAX_TEXT_CHARS
+                ? text
+                : text.substring(0, text.offsetByCodePoints(0, MAX_TEXT_CHARS));
+    }
+}

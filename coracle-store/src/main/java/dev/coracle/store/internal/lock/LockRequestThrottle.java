@@ -1,0 +1,88 @@
+package dev.coracle.store.internal.lock;
+
+import dev.coracle.store.internal.client.StoreStepScheduler;
+import dev.coracle.store.internal.model.Reply;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Limits the number of lock requests in flight, and queues the rest in order. Otherwise thousands of waiters that
+ * arrive or leave together would exhaust the process's quota, and the application's other requests would be refused.
+ * The queue holds at most one request per claim. Thread-safe.
+ */
+final class LockRequestThrottle {
+    private static final int MAX_RUNNING = 1024;
+
+    private final StoreStepScheduler scheduler;
+
+    /**
+     * The requests in flight. Guarded by {@code this}, like {@link #waiting}, which is empty unless this set is full.
+     */
+    private final Set<Call> running = new HashSet<>();
+
+    private final Set<Call> waiting = new LinkedHashSet<>();
+
+    LockRequestThrottle(StoreStepScheduler scheduler) {
+        this.scheduler = scheduler;
+    }
+
+    /** Sends a request at most once, either immediately or when a slot becomes free. */
+    CompletableFuture<Reply> send(Supplier<CompletableFuture<Reply>> request) {
+        Call call = new Call(request);
+        scheduler.whenDone(call.reply, () -> leave(call));
+        // Start in a scheduler step, so that an error always fails the reply and frees the slot.
+        scheduler.whenDone(
+                CompletableFuture.completedFuture(true),
+                (now, failure) -> {
+                    if (maybeEnter(call)) {
+                        call.start();
+                    }
+                },
+                StoreStepScheduler.failing(call.reply));
+        return call.reply;
+    }
+
+    private synchronized boolean maybeEnter(Call call) {
+        if (running.size() < MAX_RUNNING) {
+            return running.add(call);
+        }
+        waiting.add(call);
+        return false;
+    }
+
+    /**
+     * Frees a call's slot and starts the next queued call. Idempotent, so it can be called again after it has thrown.
+     */
+    private synchronized void leave(Call call) {
+        waiting.remove(call);
+        if (running.contains(call) && !waiting.isEmpty()) {
+            Call next = waiting.iterator().next();
+            running.add(next);
+            // Start in a new task to avoid deep recursion, since all queued calls may fail immediately.
+            scheduler.schedule(next::start, 0, StoreStepScheduler.failing(next.reply));
+            waiting.remove(next);
+        }
+        running.remove(call);
+    }
+
+    private final class Call {
+        final CompletableFuture<Reply> reply = new CompletableFuture<>();
+        private final Supplier<CompletableFuture<Reply>> request;
+
+        Call(Supplier<CompletableFuture<Reply>> request) {
+            this.request = request;
+        }
+
+        void start() {
+            scheduler.whenDone(
+                    request.get(),
+                    (answer, failure) -> {
+                        var unused = failure == null ? reply.complete(answer) : reply.completeExceptionally(failure);
+                    },
+                    StoreStepScheduler.failing(reply));
+        }
+    }
+}

@@ -1,0 +1,199 @@
+package dev.coracle.store.internal.lock;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.StoreStatus;
+import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreRequestSender;
+import dev.coracle.store.internal.client.StoreStepScheduler;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes the {@link ProcessInfoKeys} of one lease: the process's name and the start times of its holds. These keys never
+ * delay or fail a lock. The name is written with the lease's first claim, and the times are written in the background,
+ * only for holds that last.
+ */
+final class ProcessInfoPublisher {
+    private static final long MIN_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The maximum number of time keys per write. Together with the name key, they fill a transaction. */
+    private static final int MAX_GROUPS = 127;
+
+    private final long lease;
+    private final Op.Put name;
+    private final StoreRequestSender requests;
+    private final StoreStepScheduler scheduler;
+
+    /** Whether the name key has been written or is being written. */
+    private final AtomicBoolean named = new AtomicBoolean();
+
+    /**
+     * Whether the store was found full. No keys are added until it has ample free space, because the locks need that
+     * space more.
+     */
+    private volatile boolean crowded;
+
+    /** Whether somebody has deleted the name key, and therefore probably the time keys too. */
+    private volatile boolean erased;
+
+    /**
+     * The tokens written so far, for each token group whose key may exist. Accessed by a tick and then by its response,
+     * never concurrently.
+     */
+    private final Map<Long, Set<Long>> written = new TreeMap<>();
+
+    // Used only on the timer thread.
+    private CompletableFuture<?> request = CompletableFuture.completedFuture(true);
+    private long nextNanos;
+
+    ProcessInfoPublisher(long lease, String processName, StoreRequestSender requests) {
+        this.lease = lease;
+        this.requests = requests;
+        name = Op.put(ProcessInfoKeys.name(lease), ByteString.copyFromUtf8(processName))
+                .withLease(lease);
+        scheduler = requests.scheduler();
+        nextNanos = scheduler.nanoTime();
+    }
+
+    /**
+     * Runs a claim's transaction. If the name key is still missing and the store has space, appends a put of that key.
+     */
+    CompletableFuture<Reply> writeWithName(Op.Txn txn, Duration timeout) {
+        if (crowded || !named.compareAndSet(false, true)) {
+            return requests.once(new Request.Write(txn), timeout);
+        }
+        List<Op> success = new ArrayList<>(txn.success());
+        success.add(name);
+        CompletableFuture<Reply> outcome = new CompletableFuture<>();
+        scheduler.whenDone(
+                requests.once(new Request.Write(new Op.Txn(txn.conditions(), success, txn.failure())), timeout),
+                (reply, failure) -> {
+                    boolean put =
+                            failure == null && ((Reply.Ran) reply).result().succeeded();
+                    named.set(put);
+                    if (put) {
+                        outcome.complete(withoutLastResult((Reply.Ran) reply));
+                    } else if (failure != null && StoreFailures.is(StoreException.Kind.FULL, failure)) {
+                        crowded = true;
+                        scheduler.whenDone(
+                                requests.once(new Request.Write(txn), timeout),
+                                (plain, refusal) -> complete(outcome, plain, refusal),
+                                StoreStepScheduler.failing(outcome));
+                    } else {
+                        complete(outcome, reply, failure);
+                    }
+                },
+                StoreStepScheduler.failing(outcome));
+        return outcome;
+    }
+
+    private static Reply withoutLastResult(Reply.Ran ran) {
+        List<Result> results = ran.result().results();
+        return new Reply.Ran(
+                ran.clusterId(), new Result.Txn(ran.result().revision(), true, results.subList(0, results.size() - 1)));
+    }
+
+    private static void complete(CompletableFuture<Reply> outcome, Reply reply, @Nullable Throwable failure) {
+        if (failure == null) {
+            outcome.complete(reply);
+        } else {
+            outcome.completeExceptionally(failure);
+        }
+    }
+
+    /** Records that the name key was not found in the store. */
+    void onMissing() {
+        erased = true;
+    }
+
+    /** Updates the process's keys, with at most one request per second. */
+    void tick(ProcessLease holder) {
+        if (!request.isDone() || scheduler.nanoTime() - nextNanos < 0) {
+            return;
+        }
+        if (erased) {
+            erased = false;
+            named.set(false);
+            written.replaceAll((group, tokens) -> Set.of());
+        }
+        long nowNanos = scheduler.nanoTime();
+        Map<Long, List<ProcessLease.Held>> groups = holder.holds().stream()
+                .filter(held -> nowNanos - held.sinceNanos() >= MIN_AGE_NANOS)
+                .collect(Collectors.groupingBy(
+                        held -> ProcessInfoKeys.groupOf(held.token()), TreeMap::new, Collectors.toList()));
+        List<Long> ended = written.keySet().stream()
+                .filter(group -> !groups.containsKey(group))
+                .limit(MAX_GROUPS)
+                .toList();
+        if (crowded && ended.isEmpty()) {
+            send(requests.ask(new Request.Status()), reply -> crowded = !hasRoom(((Reply.Status) reply).status()));
+        } else {
+            write(ended, crowded ? Map.of() : groups);
+        }
+    }
+
+    private static boolean hasRoom(StoreStatus status) {
+        return status.liveBytes() < status.limits().liveBytes() / 10 * 9 - 4096;
+    }
+
+    private void write(List<Long> ended, Map<Long, List<ProcessLease.Held>> groups) {
+        List<Op> ops = new ArrayList<>();
+        ended.forEach(group -> ops.add(Op.delete(Span.of(ProcessInfoKeys.times(lease, group)))));
+        Map<Long, Set<Long>> news = new TreeMap<>();
+        groups.forEach((group, holds) -> {
+            Set<Long> tokens = holds.stream().map(ProcessLease.Held::token).collect(Collectors.toSet());
+            if (ops.size() < MAX_GROUPS
+                    && !written.computeIfAbsent(group, unused -> Set.of()).containsAll(tokens)) {
+                ops.add(Op.put(ProcessInfoKeys.times(lease, group), ProcessInfoKeys.encode(holds))
+                        .withLease(lease));
+                news.put(group, tokens);
+            }
+        });
+        boolean naming = !groups.isEmpty() && !named.get();
+        if (naming) {
+            ops.add(name);
+        }
+        if (!ops.isEmpty()) {
+            send(requests.once(new Request.Write(Op.all(ops.toArray(Op[]::new))), requests.timeout()), reply -> {
+                ended.forEach(written::remove);
+                written.putAll(news);
+                named.compareAndSet(false, naming);
+            });
+        }
+    }
+
+    /** Tracks a request as the one in flight. If it fails, a later tick retries. */
+    private void send(CompletableFuture<Reply> sent, Consumer<Reply> onSuccess) {
+        nextNanos = scheduler.nanoTime() + PAUSE_NANOS;
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        scheduler.whenDone(
+                sent,
+                (reply, failure) -> {
+                    if (failure == null) {
+                        onSuccess.accept(reply);
+                    } else if (StoreFailures.is(StoreException.Kind.FULL, failure)) {
+                        crowded = true;
+                    }
+                    done.complete(true);
+                },
+                StoreStepScheduler.failing(done));
+        request = done;
+    }
+}

@@ -1,0 +1,207 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.client.StoreRefusalPhrase;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.RevisionHistory;
+import dev.coracle.store.internal.model.StoreState;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Refuses commands that would not fit in some member's heap, before they enter the log. Only the leader decides, and
+ * none of this state is replicated. Thread-safe.
+ *
+ * <p>A write that grows the store is <i>refused</i> once the keys and leases have reached a {@link HeapBudget}'s limit,
+ * unless it fits in the reserve for locks ({@link LockHeapReserve}). A write is <i>held back</i>, and retried by its client,
+ * if the space is only taken temporarily by the history or by other writes in flight.
+ */
+final class HeapAdmissionGate {
+    /** The total cost of the writes that are admitted while some member has not yet been asked for its heap size. */
+    private static final long UNASKED_BYTES = 16 << 20;
+
+    /**
+     * The cost above which a single command is checked against the heaps. Only nested transactions with thousands of
+     * puts exceed it; any other command fits in the heap's reserve.
+     */
+    private static final long HUGE_BYTES = 24 << 20;
+
+    private final RetainedStateTracker earlier;
+    private final LockHeapReserve lockRoom = new LockHeapReserve();
+    private volatile BooleanSupplier leads = () -> false;
+
+    /** False while a newly started member is replaying its log, and therefore underestimates the store's size. */
+    private volatile boolean caughtUp;
+
+    /** The budgets of the members that have reported their heap sizes. */
+    private volatile List<HeapBudget> budgets = List.of();
+
+    /** The total {@link WriteHeapCost} of all admitted commands. Guarded by {@code this}, like the fields below. */
+    private long admitted;
+
+    /**
+     * The cost of the admitted commands that are not yet applied. It includes lost commands until {@link #settle} is
+     * called.
+     */
+    private long pending;
+
+    /**
+     * The value of {@link #admitted} at which writes are held back until all members have been asked for their heap
+     * sizes.
+     */
+    private long unaskedLimit = Long.MAX_VALUE;
+
+    /**
+     * The value of {@link #admitted} after the last "trade": a command in a full store that grows some keys and shrinks
+     * others.
+     */
+    private long lastTrade;
+
+    private boolean heldBack;
+
+    HeapAdmissionGate(RetainedStateTracker earlier) {
+        this.earlier = earlier;
+    }
+
+    void open(BooleanSupplier isLeader) {
+        leads = isLeader;
+    }
+
+    boolean hasCaughtUp() {
+        return caughtUp;
+    }
+
+    void onCaughtUp() {
+        caughtUp = true;
+    }
+
+    synchronized void setBudgets(List<HeapBudget> known, boolean allAsked) {
+        budgets = known;
+        unaskedLimit = allAsked ? Long.MAX_VALUE : Math.min(unaskedLimit, admitted + UNASKED_BYTES);
+    }
+
+    /** Returns the budget with the least free space, or null if no heap is known. */
+    @Nullable
+    HeapBudget tightest(StoreState state) {
+        HeapBudget tightest = null;
+        for (HeapBudget budget : budgets) {
+            if (tightest == null || budget.freeBytes(state) < tightest.freeBytes(state)) {
+                tightest = budget;
+            }
+        }
+        return tightest;
+    }
+
+    /** Admits a command to the log, or throws a {@link CommandRefusedException}. */
+    void admit(Request request, StoreState state) {
+        long cost = leads.getAsBoolean() ? WriteHeapCost.of(request) : 0;
+        HeapBudget tightest = cost == 0 ? null : tightest(state);
+        if (tightest == null) {
+            return;
+        }
+        if (!caughtUp) {
+            throw StoreRefusalPhrase.STARTING.exception();
+        }
+        requireRoomForItself(cost, state);
+        boolean fits = lockRoom.admits(request, tightest, state) || tightest.freeBytes(state) > 0;
+        StoreState.Growth growth = fits ? StoreState.Growth.NONE : growthBy(request, state);
+        if (growth == StoreState.Growth.NET) {
+            throw StoreRefusalPhrase.FULL.exception(StoreFullness.ofHeap(tightest, state));
+        }
+        // The heap's reserve covers ordinary compaction steps. Larger old states count only in a single-member cluster.
+        long earlierBytes =
+                tightest.alone() ? Math.max(0, earlier.bytesBeside(state) - 2 * tightest.leastHistoryBytes()) : 0;
+        synchronized (this) {
+            // Admit one trade at a time, since concurrent trades could all rely on shrinking the same key.
+            boolean trades = growth == StoreState.Growth.TRADED;
+            if ((trades && admitted - pending < lastTrade)
+                    || admitted >= unaskedLimit
+                    || !hasRoom(cost, pending + earlierBytes, state)) {
+                heldBack = true;
+                throw StoreRefusalPhrase.STARTING.exception();
+            }
+            admitted += cost;
+            pending += cost;
+            if (trades) {
+                lastTrade = admitted;
+            }
+        }
+    }
+
+    private static StoreState.Growth growthBy(Request request, StoreState state) {
+        try {
+            return request instanceof Request.Write write ? state.growthBy(write.txn()) : StoreState.Growth.NET;
+        } catch (StoreException refusal) {
+            // Let the command through, so that apply() responds. A retried command must get its original result.
+            return StoreState.Growth.NONE;
+        }
+    }
+
+    /** Refuses a command that alone would exhaust a member's heap, and would do so again on every replay of the log. */
+    private void requireRoomForItself(long cost, StoreState state) {
+        for (HeapBudget budget : budgets) {
+            if (cost > HUGE_BYTES && cost / WriteHeapCost.COPIES > budget.historyBytes(state)) {
+                throw StoreRefusalPhrase.FULL.exception("the transaction has too many puts, since " + budget.describe()
+                        + "; split it, or restart that member with a larger heap (-Xmx)");
+            }
+        }
+    }
+
+    /**
+     * Returns whether every heap has space for another write. The write's own cost is not counted, so that a large one
+     * is admitted eventually.
+     */
+    private boolean hasRoom(long cost, long otherBytes, StoreState state) {
+        for (HeapBudget budget : budgets) {
+            long taken = otherBytes + state.history().compactable().on(budget.heap());
+            if (taken >= budget.roomBeside(cost, state)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Updates the accounting after a command has been applied. */
+    synchronized void applied(Request request, StoreState before, StoreState after) {
+        lockRoom.applied(request, before, after);
+        if (pending > 0) {
+            pending = Math.max(0, pending - WriteHeapCost.of(request));
+        }
+    }
+
+    synchronized long admitted() {
+        return admitted;
+    }
+
+    /** Records that all commands up to an earlier value of {@link #admitted()} have been applied or lost. */
+    synchronized void settle(long mark) {
+        pending = Math.min(pending, admitted - mark);
+    }
+
+    /**
+     * Returns whether a write was held back since the last call while other commands, possibly lost, are still pending.
+     * Resets the flag.
+     */
+    synchronized boolean takeHeldBack() {
+        boolean result = heldBack && pending > 0;
+        heldBack = false;
+        return result;
+    }
+
+    /**
+     * Returns the revision up to which the history must be compacted to fit all heaps, or 0 if no compaction is needed.
+     */
+    long compactionDue(StoreState state) {
+        RevisionHistory history = state.history();
+        long revision = 0;
+        for (HeapBudget budget : budgets) {
+            long room = budget.historyBytes(state);
+            if (history.footprint().on(budget.heap()) > room / 4 * 3) {
+                revision = Math.max(revision, history.firstWithin(room / 2, budget.heap()));
+            }
+        }
+        return revision > history.oldest() ? revision : 0;
+    }
+}

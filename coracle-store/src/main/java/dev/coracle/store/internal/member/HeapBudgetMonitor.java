@@ -1,0 +1,131 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.Heap;
+import dev.coracle.Member;
+import dev.coracle.Raft;
+import dev.coracle.store.Store;
+import dev.coracle.store.internal.client.StoreRefusalPhrase;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Collects the heap sizes of all members for the {@link HeapAdmissionGate}. On the leader, it also compacts the history when
+ * that outgrows a heap. Followers collect the sizes too, so that they can report a full store and are ready to lead.
+ * Used only on the member's ticker thread.
+ */
+final class HeapBudgetMonitor {
+    private static final Logger LOG = LoggerFactory.getLogger(Store.class);
+
+    private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /**
+     * The shorter polling interval, used while some member has not been asked, or after {@link #URGENT_BYTES} of
+     * writes, since a member may just have started.
+     */
+    private static final long URGENT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private static final long URGENT_BYTES = 16 << 20;
+    private static final long WARNING_NANOS = TimeUnit.MINUTES.toNanos(5);
+    private static final Duration DUTY_TIMEOUT = Duration.ofSeconds(1);
+
+    /**
+     * A command that is a no-op in every version. Once it is applied, every earlier command has been applied or lost.
+     */
+    private static final Request BARRIER = new Request.Age(List.of());
+
+    private final Raft<Request, Reply, ?> raft;
+    private final StoreStateMachine machine;
+    private final HeapAdmissionGate gate;
+    private final MemberHeapSizes heaps;
+
+    /** False if the heap size is unknown, as in most simulations. */
+    private final boolean active;
+
+    private long round;
+    private long askedNanos;
+    private long admittedWhenAsked;
+    private long nextWarningNanos;
+    private long warnedLimit;
+    private CompletableFuture<?> catchingUp = CompletableFuture.completedFuture(true);
+    private CompletableFuture<?> duty = CompletableFuture.completedFuture(true);
+
+    HeapBudgetMonitor(
+            Raft<Request, Reply, ?> raft, StoreStateMachine machine, Heap own, boolean hosted, long nowNanos) {
+        this.raft = raft;
+        this.machine = machine;
+        gate = machine.gate();
+        heaps = new MemberHeapSizes(raft.id(), own, hosted);
+        active = own.isKnown();
+        askedNanos = nowNanos - ASK_NANOS;
+        nextWarningNanos = nowNanos;
+        if (active) {
+            var unused = updateBudgets();
+            gate.open(raft::isLeader);
+        }
+    }
+
+    void tick(long nowNanos) {
+        if (!active) {
+            return;
+        }
+        boolean allAsked = updateBudgets();
+        long admitted = gate.admitted();
+        boolean urgent = !allAsked || admitted - admittedWhenAsked >= URGENT_BYTES;
+        // Ask only if there is a leader. Until then, the other members may not have started.
+        if (nowNanos - askedNanos >= (urgent ? URGENT_NANOS : ASK_NANOS)
+                && raft.leader().isPresent()) {
+            askedNanos = nowNanos;
+            admittedWhenAsked = admitted;
+            long number = round++;
+            var unused = raft.reports().thenAccept(reports -> heaps.note(number, reports));
+        }
+        if (!gate.hasCaughtUp() && catchingUp.isDone() && raft.leader().isPresent()) {
+            catchingUp = raft.read(unused -> true).thenRun(gate::onCaughtUp);
+        }
+        if (!raft.isLeader()) {
+            gate.settle(admitted);
+        } else if (duty.isDone() && machine.isReady()) {
+            makeRoom(admitted);
+        }
+        warn(nowNanos);
+    }
+
+    /** Passes the current budgets to the gate, and returns whether all members have been asked for their heap sizes. */
+    private boolean updateBudgets() {
+        List<Member> members = raft.members();
+        boolean allAsked = heaps.hasAsked(members);
+        gate.setBudgets(heaps.budgets(members), allAsked);
+        return allAsked;
+    }
+
+    private void makeRoom(long admitted) {
+        long revision = gate.compactionDue(machine.state());
+        if (gate.takeHeldBack() || revision != 0) {
+            duty = raft.propose(revision == 0 ? BARRIER : new Request.Compact(revision), DUTY_TIMEOUT)
+                    .thenRun(() -> gate.settle(admitted));
+        }
+    }
+
+    private void warn(long nowNanos) {
+        StoreFullness fullness = machine.fullness();
+        HeapBudget tightest = fullness.tightest();
+        if (tightest == null || !gate.hasCaughtUp()) {
+            return;
+        }
+        if (fullness.isHeapFull() && nowNanos - nextWarningNanos >= 0) {
+            nextWarningNanos = nowNanos + WARNING_NANOS;
+            LOG.warn("{}{}", StoreRefusalPhrase.FULL.words(), StoreFullness.ofHeap(tightest, fullness.state()));
+        }
+        long limit = fullness.state().limits().liveBytes();
+        if (limit > tightest.limitBytes() && limit != warnedLimit) {
+            warnedLimit = limit;
+            LOG.warn("{}", StoreFullness.ofLimit(tightest, limit));
+        }
+    }
+}

@@ -1,0 +1,114 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.store.Event;
+import dev.coracle.store.Span;
+import dev.coracle.store.internal.model.StoreState;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the queries that are waiting for a change in some key ranges. An event takes logarithmic time, plus
+ * logarithmic time for each wait that it ends. Callers must limit the number and duration of waits. Thread-safe.
+ */
+final class KeyChangeWaiters {
+    /**
+     * Is notified once when a wait ends. It is called on the applier or timer thread, so it must only hand off the
+     * work. An exception on the applier thread stops the member.
+     */
+    interface Listener {
+        /**
+         * Called when the wait ends. The key ranges had no event from the start of the wait up to
+         * {@code quietRevision}.
+         */
+        void onEnd(StoreState state, long quietRevision);
+    }
+
+    /** A registered wait, compared by identity. */
+    static final class Wait {
+        private final List<Span> spans;
+        private final Listener listener;
+
+        /** The ID of this wait's first key range in the tree. Its other ranges have the following IDs. */
+        private final long firstId;
+
+        private Wait(List<Span> spans, Listener listener, long firstId) {
+            this.spans = spans;
+            this.listener = listener;
+            this.firstId = firstId;
+        }
+    }
+
+    private final Set<Wait> all = new LinkedHashSet<>();
+
+    /** The waits in {@link #all}, indexed by key range. */
+    private SpanIntervalTree<Wait> bySpan = new SpanIntervalTree<>();
+
+    private long nextId;
+
+    /** The latest state whose events have been matched against all waits. */
+    private StoreState state;
+
+    KeyChangeWaiters(StoreState state) {
+        this.state = state;
+    }
+
+    synchronized StoreState state() {
+        return state;
+    }
+
+    /** Adds a wait, or returns null if {@code seen} is no longer the latest state. */
+    synchronized @Nullable Wait maybeAdd(List<Span> spans, StoreState seen, Listener listener) {
+        if (seen.revision() != state.revision() || seen.clusterId() != state.clusterId()) {
+            return null;
+        }
+        Wait wait = new Wait(spans, listener, nextId);
+        SpanIntervalTree<Wait> tree = bySpan;
+        for (Span span : spans) {
+            tree = tree.plus(span, nextId++, wait);
+        }
+        all.add(wait);
+        bySpan = tree;
+        return wait;
+    }
+
+    /** Removes a wait without notifying its listener. Returns false if the wait had already ended. */
+    synchronized boolean remove(Wait wait) {
+        if (!all.contains(wait)) {
+            return false;
+        }
+        SpanIntervalTree<Wait> tree = bySpan;
+        for (int i = 0; i < wait.spans.size(); i++) {
+            tree = tree.minus(wait.spans.get(i), wait.firstId + i);
+        }
+        bySpan = tree;
+        return all.remove(wait);
+    }
+
+    /** Advances to the next state, and ends the waits that its events affect. */
+    synchronized void advance(StoreState next, List<Event> events) {
+        for (int i = 0; i < events.size() && !all.isEmpty(); i++) {
+            Event event = events.get(i);
+            bySpan.find(event.entry().key(), wait -> end(wait, next, event.revision() - 1));
+        }
+        state = next;
+    }
+
+    /** Replaces the state and ends all waits, after a change that has no events, such as restoring a snapshot. */
+    synchronized void replace(StoreState next) {
+        List.copyOf(all).forEach(wait -> end(wait, next, state.revision()));
+        state = next;
+    }
+
+    /** Ends a wait that has timed out. */
+    synchronized void expire(Wait wait) {
+        end(wait, state, state.revision());
+    }
+
+    private void end(Wait wait, StoreState newest, long quietRevision) {
+        if (remove(wait)) {
+            wait.listener.onEnd(newest, quietRevision);
+        }
+    }
+}

@@ -1,0 +1,176 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.Consistency;
+import dev.coracle.Raft;
+import dev.coracle.World;
+import dev.coracle.store.internal.client.StoreLogging;
+import dev.coracle.store.internal.client.StoreRefusalPhrase;
+import dev.coracle.store.internal.client.TracedCall;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Routes the queries of a process that runs a member: to the local state while the member keeps up, and otherwise to
+ * the leader. A member whose disk hangs or is full still forwards lease renewals, so its process could otherwise block
+ * a lock without ever learning that it is first in the queue. Thread-safe.
+ */
+final class LocalQueryRouter {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreLogging.NAME);
+
+    /** The member counts as lagging if a linearizable read takes longer than this. */
+    private static final Duration PATIENCE = Duration.ofSeconds(1);
+
+    private static final long PROBE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** A linearizable read that tests whether the member keeps up, with the term and time at which it started. */
+    private record Probe(CompletableFuture<?> read, long term, long sentNanos) {}
+
+    private final Raft<Request, Reply, ?> raft;
+    private final StoreStateMachine machine;
+    private final World world;
+
+    /** The long polls that are waiting on the local state. Empty while {@link #behind}. Guarded by itself. */
+    private final Set<CompletableFuture<Reply>> polls = new LinkedHashSet<>();
+
+    /** Whether the member is lagging. Written by the ticker thread, while it holds the lock on {@link #polls}. */
+    private volatile boolean behind;
+
+    /** Whether a local read has timed out, or {@link #isBehind} was called, since the last probe started. */
+    private volatile boolean doubted;
+
+    /** The current probe, or null. Used only on the ticker thread. */
+    private @Nullable Probe probe;
+
+    LocalQueryRouter(Raft<Request, Reply, ?> raft, StoreStateMachine machine, World world) {
+        this.raft = raft;
+        this.machine = machine;
+        this.world = world;
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The inner future is composed.
+    CompletableFuture<Reply> ask(Request.Question question, Duration timeout) {
+        if (behind) {
+            return raft.query(question, timeout);
+        }
+        TracedCall call = TracedCall.current();
+        long sentNanos = world.clock().nanoTime();
+        long patienceNanos = Math.max(1, Math.min(PATIENCE.toNanos(), timeout.toNanos() / 2));
+        return raft.read(
+                        Consistency.LINEARIZABLE,
+                        unused -> machine.queryAsync(question, timeout),
+                        Duration.ofNanos(patienceNanos))
+                .handle((answer, failure) -> {
+                    if (failure == null) {
+                        return offTheWorker(answer);
+                    }
+                    long passedNanos = world.clock().nanoTime() - sentNanos;
+                    if (passedNanos < patienceNanos / 2 || passedNanos >= timeout.toNanos()) {
+                        return CompletableFuture.<Reply>failedFuture(failure);
+                    }
+                    doubted = true;
+                    return TracedCall.within(call, () -> raft.query(question, timeout.minusNanos(passedNanos)));
+                })
+                .thenCompose(Function.identity());
+    }
+
+    CompletableFuture<Reply> poll(Request.Question question, Duration timeout) {
+        if (!behind) {
+            CompletableFuture<Reply> answer = machine.queryAsync(question, timeout);
+            if (answer.isDone() || maybeAdd(answer)) {
+                CompletableFuture<Reply> reply = offTheWorker(answer);
+                var unused = reply.whenComplete((done, failure) -> forget(answer));
+                return reply;
+            }
+            answer.cancel(false);
+        }
+        return raft.poll(question, timeout);
+    }
+
+    private boolean maybeAdd(CompletableFuture<Reply> answer) {
+        synchronized (polls) {
+            return !behind && polls.add(answer);
+        }
+    }
+
+    @SuppressWarnings("CollectionUndefinedEquality") // The identity of the future is meant.
+    private void forget(CompletableFuture<Reply> answer) {
+        // Cancel the poll, to free its slot.
+        answer.cancel(false);
+        synchronized (polls) {
+            polls.remove(answer);
+        }
+    }
+
+    /**
+     * Moves the completion of a query to another thread, so that the caller's steps do not delay the worker that serves
+     * all queries.
+     */
+    private CompletableFuture<Reply> offTheWorker(CompletableFuture<Reply> answer) {
+        return answer.isDone()
+                ? answer
+                : answer.whenCompleteAsync(
+                        (reply, failure) -> {}, world.threads().dependents());
+    }
+
+    /** Returns whether the last probe found the member lagging, and requests a new probe. */
+    boolean isBehind() {
+        doubted = true;
+        return behind;
+    }
+
+    /** Probes whether the member keeps up, if it was lagging, is suspected of lagging, or has waiting polls. */
+    void tick(long nowNanos) {
+        Probe last = probe;
+        if (last != null) {
+            // Give up on a probe that stays pending far beyond its timeout, which an error in the framework can cause.
+            long waitNanos = last.read.isDone() ? PROBE_INTERVAL_NANOS : 3 * PATIENCE.toNanos();
+            if (nowNanos - last.sentNanos < waitNanos) {
+                return;
+            }
+            // Ignore a failure during an election, and on the leader, which has no other member to fall back on.
+            boolean failed = last.read.isCompletedExceptionally() && !raft.isLeader();
+            setBehind(failed
+                    && (behind || (raft.term() == last.term && raft.leader().isPresent())));
+            probe = null;
+        }
+        if ((behind || doubted || hasPolls()) && raft.leader().isPresent() && (behind || !raft.isLeader())) {
+            doubted = false;
+            probe = new Probe(raft.read(Consistency.LINEARIZABLE, unused -> true, PATIENCE), raft.term(), nowNanos);
+        }
+    }
+
+    private boolean hasPolls() {
+        synchronized (polls) {
+            return !polls.isEmpty();
+        }
+    }
+
+    private void setBehind(boolean now) {
+        if (now == behind) {
+            return;
+        }
+        List<CompletableFuture<Reply>> open;
+        synchronized (polls) {
+            open = List.copyOf(polls);
+            polls.clear();
+            behind = now;
+        }
+        // Fail the waiting polls as retryable, so that they are sent again, this time to the leader.
+        open.forEach(answer -> answer.completeExceptionally(StoreRefusalPhrase.STARTING.exception()));
+        if (now) {
+            LOG.warn("this process's member does not keep up, so its locks, watches and reads use the leader");
+        } else {
+            LOG.info("this process's member keeps up again");
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.store.internal.client.StoreRefusalPhrase;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreState;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/**
+ * Limits the writes that this member's own process has in flight. A follower's {@link HeapAdmissionGate} does not check them,
+ * but their copies use its heap, and no gate checks them later if it is elected while they wait. Thread-safe.
+ */
+final class LocalWriteLimiter {
+    private final HeapAdmissionGate gate;
+
+    /** The total {@link WriteHeapCost} of the attempts in flight. */
+    private final AtomicLong underWay = new AtomicLong();
+
+    LocalWriteLimiter(HeapAdmissionGate gate) {
+        this.gate = gate;
+    }
+
+    /** Sends one attempt of a write, or refuses it as retryable, as a leader would, if too many are in flight. */
+    CompletableFuture<Reply> pace(Request request, StoreState state, Supplier<CompletableFuture<Reply>> send) {
+        long cost = WriteHeapCost.of(request);
+        HeapBudget tightest = cost == 0 ? null : gate.tightest(state);
+        if (tightest == null) {
+            return send.get();
+        }
+        boolean sent = false;
+        try {
+            if (underWay.getAndAdd(cost) >= tightest.roomBeside(cost, state)) {
+                return CompletableFuture.failedFuture(StoreRefusalPhrase.STARTING.exception());
+            }
+            CompletableFuture<Reply> reply = send.get();
+            var unused = reply.whenComplete((done, failure) -> underWay.addAndGet(-cost));
+            sent = true;
+            return reply;
+        } finally {
+            if (!sent) {
+                underWay.addAndGet(-cost);
+            }
+        }
+    }
+}

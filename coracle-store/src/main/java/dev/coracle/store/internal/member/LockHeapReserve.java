@@ -1,0 +1,71 @@
+package dev.coracle.store.internal.member;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Op;
+import dev.coracle.store.internal.model.KeyNames;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreState;
+
+/**
+ * A limited reserve beyond the heap limit, which keeps locks working while other writes are refused. Usage counts from
+ * when this member first finds the store over the limit, so the reserve also exists if an older version let the store
+ * grow far beyond it. Thread-safe.
+ */
+final class LockHeapReserve {
+    private static final ByteString PROCESSES = ByteString.copyFromUtf8(KeyNames.PROCESSES);
+    private static final ByteString SHEDLOCK = ByteString.copyFromUtf8(KeyNames.SHEDLOCK);
+
+    private volatile boolean overLimit;
+
+    /**
+     * The bytes that locks have added since the store went over the limit, minus deletions. Never negative. Guarded by
+     * {@code this}.
+     */
+    private long takenBytes;
+
+    /** Returns whether a command may use the reserve, and records whether the store is over the limit. */
+    boolean admits(Request request, HeapBudget tightest, StoreState state) {
+        if (tightest.freeBytes(state) > 0) {
+            overLimit = false;
+            return false;
+        }
+        synchronized (this) {
+            takenBytes = overLimit ? takenBytes : 0;
+            overLimit = true;
+            return takenBytes < tightest.lockRoomBytes() && isOfLock(request);
+        }
+    }
+
+    /**
+     * Charges an applied lock command to the reserve, or credits a deletion. Other data that was admitted below the
+     * limit is not charged.
+     */
+    void applied(Request request, StoreState before, StoreState after) {
+        long growth = after.live().atMost() - before.live().atMost();
+        if (overLimit && (growth < 0 || isOfLock(request))) {
+            synchronized (this) {
+                takenBytes = Math.max(0, takenBytes + growth);
+            }
+        }
+    }
+
+    private static boolean isOfLock(Request request) {
+        return request instanceof Request.Grant
+                || (request instanceof Request.Write write
+                        && WriteHeapCost.of(write) <= HeapBudget.SMALL_BYTES
+                        && addsOnlyLocks(write.txn()));
+    }
+
+    private static boolean addsOnlyLocks(Op op) {
+        if (op instanceof Op.Txn txn) {
+            return txn.success().stream().allMatch(LockHeapReserve::addsOnlyLocks)
+                    && txn.failure().stream().allMatch(LockHeapReserve::addsOnlyLocks);
+        } else if (op instanceof Op.Put put) {
+            boolean expires = put.lease() != 0 || put.ttlMillis() != 0;
+            return (put.keepValue() && put.keepLease())
+                    || (expires && (put.key().startsWith(PROCESSES) || put.key().startsWith(SHEDLOCK)))
+                    || (put.lease() != 0 && KeyNames.isQueueKey(put.key(), put.lease()));
+        }
+        return !(op instanceof Op.Add);
+    }
+}

@@ -1,0 +1,261 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.RaftException;
+import dev.coracle.World;
+import dev.coracle.node.Clock;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreState;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a member's pending queries of one kind, on their own worker thread and with their own limits. Every query
+ * completes by its deadline, even if its steps throw. Thread-safe.
+ */
+final class QueryWorker {
+    /** The number of tasks queued for the worker at which new queries are refused. */
+    static final int MAX_QUEUED = 16_384;
+
+    private final String kind;
+    private final int maxPlaces;
+    private final World.Worker worker;
+    private final KeyChangeWaiters waiters;
+    private final Clock clock;
+    private final long originNanos;
+    private final AtomicInteger queued = new AtomicInteger();
+
+    /**
+     * The pending queries, by deadline. Guarded by {@code this}, like the fields below; no other code is called with
+     * that lock held.
+     */
+    private final NavigableSet<PendingQuery> byDeadline =
+            orderedBy(Comparator.comparingLong(answer -> answer.deadlineNanos));
+
+    /** The pending queries that are waiting for a change, by the end of their wait. */
+    private final NavigableSet<PendingQuery> byWaitEnd =
+            orderedBy(Comparator.comparingLong(answer -> answer.waitEndNanos));
+
+    private long nextNumber;
+    private int takenPlaces;
+    private boolean closed;
+
+    /**
+     * Creates a lane and its worker thread.
+     *
+     * @param kind a plural noun for the queries, used in the thread's name and in error messages
+     */
+    QueryWorker(String kind, int maxPlaces, World.Threads threads, KeyChangeWaiters waiters, Clock clock) {
+        this.kind = kind;
+        this.maxPlaces = maxPlaces;
+        this.waiters = waiters;
+        this.clock = clock;
+        worker = threads.worker("coracle-store-" + kind);
+        originNanos = clock.nanoTime();
+    }
+
+    private static NavigableSet<PendingQuery> orderedBy(Comparator<PendingQuery> time) {
+        return new TreeSet<>(time.thenComparingLong(answer -> answer.number));
+    }
+
+    /** Returns the time relative to {@link #originNanos}, so that times can be compared without overflow. */
+    private long now() {
+        return clock.nanoTime() - originNanos;
+    }
+
+    /**
+     * Starts a query on the worker thread. Canceling the returned future frees the query's slots.
+     *
+     * @param places the number of slots that the query takes while it waits for a change
+     */
+    CompletableFuture<Reply> begin(Duration timeLeft, int places, Consumer<PendingQuery> work) {
+        if (queued.get() >= MAX_QUEUED) {
+            return CompletableFuture.completedFuture(Reply.Refused.of(overload(MAX_QUEUED, "are queued")));
+        }
+        PendingQuery answer;
+        synchronized (this) {
+            if (closed) {
+                return CompletableFuture.failedFuture(StoreFailures.stopped());
+            }
+            answer = new PendingQuery(nextNumber++, timeLeft, places);
+            byDeadline.add(answer);
+        }
+        var unused = answer.future.whenComplete((reply, failure) -> answer.release());
+        answer.execute(() -> work.accept(answer));
+        return answer.future;
+    }
+
+    private StoreException overload(int limit, String what) {
+        return new StoreException(
+                StoreException.Kind.OVERLOADED,
+                limit + " " + kind + " " + what + " on this member, which is the limit; try again");
+    }
+
+    /**
+     * Returns a retryable refusal for a query that hit an {@link Error}, which may be temporary. Clients would treat an
+     * exception as final.
+     */
+    static Reply failedWith(Error error) {
+        return new Reply.Refused(
+                StoreException.Kind.OVERLOADED, "the member could not answer: " + error + "; try again");
+    }
+
+    /**
+     * Ends the waits and fails the queries whose time has expired. If this method throws, the next call continues the
+     * work.
+     */
+    void expire() {
+        long nowNanos = now();
+        for (PendingQuery answer = first(byWaitEnd); answer != null && answer.waitEndNanos <= nowNanos; ) {
+            KeyChangeWaiters.Wait wait;
+            synchronized (this) {
+                byWaitEnd.remove(answer);
+                wait = answer.wait;
+            }
+            if (wait != null) {
+                waiters.expire(wait);
+            }
+            answer = first(byWaitEnd);
+        }
+        for (PendingQuery answer = first(byDeadline); answer != null && answer.deadlineNanos <= nowNanos; ) {
+            answer.fail(StoreFailures.retryable(
+                    RaftException.Kind.TIMED_OUT, "the member did not get to the read in time; others read too much"));
+            answer = first(byDeadline);
+        }
+    }
+
+    private synchronized @Nullable PendingQuery first(NavigableSet<PendingQuery> answers) {
+        return answers.isEmpty() ? null : answers.first();
+    }
+
+    void close() {
+        synchronized (this) {
+            closed = true;
+        }
+        worker.close();
+        for (PendingQuery answer = first(byDeadline); answer != null; answer = first(byDeadline)) {
+            answer.fail(StoreFailures.stopped());
+        }
+    }
+
+    /** A pending query and its future reply. */
+    final class PendingQuery {
+        private final CompletableFuture<Reply> future = new CompletableFuture<>();
+        private final long number;
+        private final long deadlineNanos;
+
+        /**
+         * The time at which the query stops waiting for a change. The rest of its timeout is left for delivering the
+         * reply.
+         */
+        private final long waitEndNanos;
+
+        private final int places;
+
+        /** The current wait, or null. The query occupies its slots while this is set. Guarded by the lane. */
+        private KeyChangeWaiters.@Nullable Wait wait;
+
+        private PendingQuery(long number, Duration timeLeft, int places) {
+            this.number = number;
+            this.places = places;
+            deadlineNanos = now() + timeLeft.toNanos();
+            waitEndNanos = deadlineNanos - timeLeft.toNanos() / 2;
+        }
+
+        void complete(Reply reply) {
+            try {
+                release();
+            } finally {
+                future.complete(reply);
+            }
+        }
+
+        private void fail(Throwable failure) {
+            future.completeExceptionally(failure);
+            // Release explicitly, because an error may have prevented the future's callback from doing so.
+            release();
+        }
+
+        private void release() {
+            KeyChangeWaiters.Wait last;
+            synchronized (QueryWorker.this) {
+                last = wait;
+                wait = null;
+                takenPlaces -= last == null ? 0 : places;
+                byWaitEnd.remove(this);
+                byDeadline.remove(this);
+            }
+            if (last != null) {
+                waiters.remove(last);
+            }
+        }
+
+        private void execute(Runnable step) {
+            queued.incrementAndGet();
+            try {
+                worker.execute(() -> run(step));
+            } catch (Error error) {
+                // Swallow the error: this may be the applier thread, which must not stop or encode a reply. The query
+                // will time out.
+                queued.decrementAndGet();
+            }
+        }
+
+        private void run(Runnable step) {
+            queued.decrementAndGet();
+            try {
+                if (!future.isDone()) {
+                    step.run();
+                }
+            } catch (StoreException refusal) {
+                complete(Reply.Refused.of(refusal));
+            } catch (RuntimeException failure) {
+                fail(failure);
+            } catch (Error error) {
+                complete(failedWith(error));
+            }
+        }
+
+        /**
+         * Waits for a change in the given key ranges, or replies {@code nothingYet} if the waiting time is over. Must
+         * be called on the worker thread, the only one that takes slots.
+         *
+         * @return false if {@code seen} is no longer the latest state
+         * @throws StoreException if the lane has no free slots
+         */
+        boolean maybeWait(StoreState seen, List<Span> spans, Reply nothingYet, KeyChangeWaiters.Listener again) {
+            if (now() >= waitEndNanos) {
+                complete(nothingYet);
+                return true;
+            }
+            synchronized (QueryWorker.this) {
+                if (wait == null && takenPlaces + places > maxPlaces) {
+                    throw overload(maxPlaces, "wait");
+                }
+            }
+            KeyChangeWaiters.Wait added =
+                    waiters.maybeAdd(spans, seen, (state, quiet) -> execute(() -> again.onEnd(state, quiet)));
+            if (added == null) {
+                return false;
+            }
+            synchronized (QueryWorker.this) {
+                takenPlaces += wait == null ? places : 0;
+                wait = added;
+                byWaitEnd.add(this);
+            }
+            if (future.isDone()) {
+                release();
+            }
+            return true;
+        }
+    }
+}

@@ -1,0 +1,180 @@
+package dev.coracle.store.internal.member;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.World;
+import dev.coracle.node.Clock;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Lease;
+import dev.coracle.store.Op;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.client.LongPollKind;
+import dev.coracle.store.internal.model.EventPageReader;
+import dev.coracle.store.internal.model.LeaseState;
+import dev.coracle.store.internal.model.ReadEvaluator;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.RevisionHistory;
+import dev.coracle.store.internal.model.StoreRequestValidator;
+import dev.coracle.store.internal.model.StoreState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Serves queries from a member's state. Those that take constant or logarithmic time run on the caller's thread, which
+ * may be the applier thread. Other reads, watches and lock waiters each have their own {@link QueryWorker}, so that they do
+ * not delay each other.
+ */
+public final class StoreQueryHandler {
+    private static final int FAR_REVISIONS = 1000;
+
+    private final KeyChangeWaiters waiters;
+    private final LeaseTimer leases;
+    private final LockQueueIndex queues;
+    private final QueryWorker reads;
+    private final QueryWorker watches;
+    private final QueryWorker turns;
+
+    StoreQueryHandler(
+            KeyChangeWaiters waiters, LeaseTimer leases, LockQueueIndex queues, World.Threads threads, Clock clock) {
+        this.waiters = waiters;
+        this.leases = leases;
+        this.queues = queues;
+        reads = new QueryWorker("reads", 0, threads, waiters, clock);
+        watches = new QueryWorker("watches", LongPollKind.WATCHES.places(), threads, waiters, clock);
+        turns = new QueryWorker("waiters", LongPollKind.WAITERS.places(), threads, waiters, clock);
+    }
+
+    /** Runs a query. The reply is a refusal if the query is invalid or the member is overloaded. */
+    CompletableFuture<Reply> answer(StoreState state, Request request, Duration timeLeft) {
+        try {
+            if (request instanceof Request.AwaitTurn turn) {
+                return turns.begin(
+                        timeLeft, LongPollKind.placesOf(turn), answer -> awaitTurn(waiters.state(), turn, answer));
+            } else if (request instanceof Request.AwaitChanges changes) {
+                return watches.begin(
+                        timeLeft,
+                        LongPollKind.placesOf(changes),
+                        answer -> awaitChanges(waiters.state(), changes.span(), changes.from(), answer));
+            }
+            return isQuick(request)
+                    ? CompletableFuture.completedFuture(read(state, request))
+                    : reads.begin(timeLeft, 0, answer -> answer.complete(read(state, request)));
+        } catch (StoreException refusal) {
+            return CompletableFuture.completedFuture(Reply.Refused.of(refusal));
+        } catch (Error error) {
+            return CompletableFuture.completedFuture(QueryWorker.failedWith(error));
+        }
+    }
+
+    private static boolean isQuick(Request request) {
+        return request instanceof Request.Status
+                || (request instanceof Request.Inspect inspect && !inspect.withKeys())
+                || (request instanceof Request.Page page && page.get().span().isSingle())
+                || (request instanceof Request.Read read && onlyFindsKeys(read.txn()));
+    }
+
+    /**
+     * Returns whether a transaction only checks single keys for existence. Lock holds are verified this way, and could
+     * be lost if that waited behind slow reads.
+     */
+    private static boolean onlyFindsKeys(Op.Txn txn) {
+        return txn.conditions().isEmpty()
+                && txn.success().stream()
+                        .allMatch(op -> op instanceof Op.Get get
+                                && get.span().isSingle()
+                                && get.content() != Op.Get.Content.ENTRIES);
+    }
+
+    private Reply read(StoreState state, Request request) {
+        StoreRequestValidator.check(request);
+        if (request instanceof Request.Read read) {
+            return new Reply.Ran(state.clusterId(), ReadEvaluator.bounded().read(state, read.txn()));
+        } else if (request instanceof Request.Page page) {
+            return new Reply.Ran(state.clusterId(), ReadEvaluator.paged().read(state, Op.all(page.get())));
+        } else if (request instanceof Request.Inspect inspect) {
+            LeaseState lease = state.lease(inspect.id());
+            List<ByteString> keys = inspect.withKeys() ? ReadEvaluator.bounded().keysOf(lease) : List.of();
+            return new Reply.OfLease(
+                    state.clusterId(),
+                    state.revision(),
+                    new Lease(lease.id(), Duration.ofMillis(lease.ttlMillis()), leases.remaining(lease), keys));
+        } else if (request instanceof Request.Status) {
+            return new Reply.Status(state.status());
+        }
+        throw new StoreException(StoreException.Kind.INVALID, "request: a command must be proposed, not asked");
+    }
+
+    private void awaitTurn(StoreState first, Request.AwaitTurn turn, QueryWorker.PendingQuery answer) {
+        for (StoreState state = first; ; state = waiters.state()) {
+            List<Span> spans = new ArrayList<>(List.of(Span.of(turn.key())));
+            // Decide only after this member has applied the put. Until then, a missing key has not been deleted.
+            if (state.revision() >= turn.createRevision()) {
+                KeyValue own = state.keys().get(turn.key());
+                KeyValue before = queues.before(state.history(), state.revision(), turn.queue(), turn.createRevision());
+                boolean gone = own == null || own.createRevision() != turn.createRevision();
+                if (gone || before == null) {
+                    answer.complete(gone ? Reply.Turn.GONE : Reply.Turn.FIRST);
+                    return;
+                }
+                leases.prefer(before.lease());
+                spans.add(Span.of(before.key()));
+            }
+            if (answer.maybeWait(state, spans, Reply.Turn.WAITING, (next, quiet) -> awaitTurn(next, turn, answer))) {
+                return;
+            }
+        }
+    }
+
+    private void awaitChanges(StoreState first, Span span, Request.Cursor from, QueryWorker.PendingQuery answer) {
+        Request.Cursor cursor = from;
+        for (StoreState state = first; ; state = waiters.state()) {
+            Reply.Changes changes = EventPageReader.read(state, span, cursor, false);
+            Request.Cursor next = changes.next();
+            // Reply when a partly sent revision is complete, because the watch buffers its events until then.
+            boolean endsRevision = cursor.skip() > 0 && next.revision() > cursor.revision();
+            // Report a large advance of the cursor before waiting, because the wait may be refused.
+            boolean hasComeFar = next.revision() - from.revision() > farRevisions(state.history());
+            if (!changes.events().isEmpty() || next.revision() <= state.revision() || endsRevision || hasComeFar) {
+                answer.complete(changes);
+                return;
+            }
+            KeyChangeWaiters.Listener again = (later, quietRevision) -> awaitChanges(
+                    later,
+                    span,
+                    quietRevision < next.revision() || next.skip() > 0
+                            ? next
+                            : new Request.Cursor(next.clusterId(), quietRevision + 1, 0),
+                    answer);
+            if (answer.maybeWait(state, List.of(span), changes, again)) {
+                return;
+            }
+            cursor = next;
+        }
+    }
+
+    /**
+     * Returns how many revisions a watch's cursor may lag before a reply advances it. Once compaction has begun, that
+     * must be well within the retained history.
+     */
+    private static long farRevisions(RevisionHistory history) {
+        return history.compacted() == 0
+                ? FAR_REVISIONS
+                : Math.min(FAR_REVISIONS, (history.newest() - history.oldest()) / 4);
+    }
+
+    /** Ends the waits and fails the queries whose time has expired. */
+    void expire() {
+        turns.expire();
+        watches.expire();
+        reads.expire();
+    }
+
+    void close() {
+        turns.close();
+        watches.close();
+        reads.close();
+    }
+}

@@ -1,0 +1,218 @@
+package dev.coracle.store.internal.member;
+
+import dev.coracle.ClusterKind;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.EntryInfo;
+import dev.coracle.QueryableStateMachine;
+import dev.coracle.RaftBuilder;
+import dev.coracle.Usage;
+import dev.coracle.WarningSource;
+import dev.coracle.node.Clock;
+import dev.coracle.store.StoreCapacity;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.client.StoreRefusalPhrase;
+import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreState;
+import dev.coracle.store.internal.model.StoreStateTransition;
+import dev.coracle.store.internal.wire.SnapshotFormat;
+import dev.coracle.store.internal.wire.Wire;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The store's state machine. It holds the latest {@link StoreState}, and notifies the lease timers and waiting queries of
+ * changes.
+ */
+public final class StoreStateMachine implements QueryableStateMachine<Request, Reply>, WarningSource {
+    private final LeaseTimer leases;
+    private final KeyChangeWaiters waiters;
+    private final ChangeFeed feed;
+    private final RetainedStateTracker earlier;
+    private final HeapAdmissionGate gate;
+
+    /**
+     * The latest state. The applier thread sets it after updating the waiters, so they have the right cluster ID once
+     * the machine is ready.
+     */
+    private volatile StoreState state = StoreState.empty();
+
+    /**
+     * Whether a command was refused at the size limit, and neither the limit nor the store's size has changed since.
+     */
+    private volatile boolean limitRefused;
+
+    /** The ID of this member's cluster. Like {@link #questions}, it is set once, when the member has started. */
+    private volatile long clusterId;
+
+    private volatile @Nullable StoreQueryHandler questions;
+
+    public StoreStateMachine(Clock clock) {
+        leases = new LeaseTimer(clock);
+        waiters = new KeyChangeWaiters(state);
+        feed = new ChangeFeed(state, clock.nanoTime());
+        earlier = new RetainedStateTracker(feed);
+        gate = new HeapAdmissionGate(earlier);
+    }
+
+    /** Applies the settings that every member of a store needs, overriding those of the application. */
+    public void configure(RaftBuilder<Request, Reply, ?> builder) {
+        builder.kind(ClusterKind.STORE)
+                .commandCheck(this::check)
+                .maxEntryBytes(Wire.MAX_ENTRY_BYTES)
+                .callbackExecutor(Runnable::run);
+    }
+
+    /** Enables requests. They are served once the state has the given cluster ID. */
+    void open(long cluster, StoreQueryHandler answers) {
+        questions = answers;
+        clusterId = cluster;
+    }
+
+    /** Returns the latest state that this member has applied. */
+    public StoreState state() {
+        return state;
+    }
+
+    /** Returns the change feed for watches that are served in this process. */
+    public ChangeFeed feed() {
+        return feed;
+    }
+
+    LeaseTimer leases() {
+        return leases;
+    }
+
+    KeyChangeWaiters waiters() {
+        return waiters;
+    }
+
+    HeapAdmissionGate gate() {
+        return gate;
+    }
+
+    StoreFullness fullness() {
+        StoreState newest = state;
+        return new StoreFullness(newest, gate.tightest(newest), limitRefused);
+    }
+
+    /** Returns the store's capacity, as far as this member knows it. */
+    public StoreCapacity capacity() {
+        return fullness().capacity();
+    }
+
+    @Override
+    public List<String> warnings() {
+        return fullness().warnings();
+    }
+
+    @Override
+    public List<Usage> usage() {
+        return fullness().usage();
+    }
+
+    /**
+     * Returns whether the state has this cluster's ID, so that requests can be served. Until its {@link Request.Begin},
+     * a restored cluster would reuse revisions.
+     */
+    public boolean isReady() {
+        long cluster = clusterId;
+        return cluster != 0 && state.clusterId() == cluster;
+    }
+
+    void check(Request request) {
+        if (request instanceof Request.Partial partial) {
+            throw refusal(partial);
+        }
+        if (request instanceof Request.Begin begin ? clusterId == 0 || begin.clusterId() != clusterId : !isReady()) {
+            throw StoreRefusalPhrase.STARTING.exception();
+        }
+        gate.admit(request, state);
+    }
+
+    private static CommandRefusedException refusal(Request.Partial partial) {
+        return new CommandRefusedException("request: " + partial.unknown()
+                + " is not known to this version of the store; upgrade all members, or send the request without it");
+    }
+
+    /**
+     * Returns the part of a request that this version applies. A leader at a lower format level logs requests with
+     * unknown fields and applies the known part, so every other member must do the same.
+     */
+    private static Request applicable(Request request, EntryInfo entry) {
+        if (!(request instanceof Request.Partial partial)) {
+            return request;
+        }
+        if (entry.requiredLevel() >= Wire.STRICT_LEVEL) {
+            throw new IllegalStateException("the command of entry " + entry.index() + " has " + partial.unknown()
+                    + ", which is not known to this version of the store; a newer one wrote it, so update this node");
+        }
+        return partial.known();
+    }
+
+    @Override
+    public Reply apply(Request request) {
+        throw new UnsupportedOperationException("the store needs the entry of each command");
+    }
+
+    @Override
+    public Reply apply(Request request, EntryInfo entry) {
+        StoreState before = state;
+        StoreStateTransition transition = new StoreStateTransition(before, applicable(request, entry), entry);
+        StoreState after = transition.state();
+        leases.note(after, transition.timedLeases());
+        if (after.clusterId() == before.clusterId()) {
+            waiters.advance(after, transition.events());
+            feed.advance(after, transition.events());
+        } else {
+            waiters.replace(after);
+            feed.replace(after);
+        }
+        earlier.advance(before.history(), after.history());
+        if (transition.reply() instanceof Reply.Refused refused && refused.kind() == StoreException.Kind.FULL) {
+            limitRefused = true;
+        } else if (limitRefused) {
+            limitRefused =
+                    after.liveBytes() == before.liveBytes() && after.limits().equals(before.limits());
+        }
+        state = after;
+        gate.applied(request, before, after);
+        return transition.reply();
+    }
+
+    @Override
+    public Reply query(Request request) {
+        throw new UnsupportedOperationException("the store answers through queryAsync");
+    }
+
+    @Override
+    public CompletableFuture<Reply> queryAsync(Request request, Duration timeLeft) {
+        if (request instanceof Request.Partial partial) {
+            return CompletableFuture.failedFuture(refusal(partial));
+        }
+        StoreQueryHandler answers = questions;
+        if (answers == null || !isReady()) {
+            return CompletableFuture.failedFuture(StoreRefusalPhrase.STARTING.exception());
+        }
+        return answers.answer(state, request, timeLeft);
+    }
+
+    @Override
+    public PinnedState snapshot() {
+        return earlier.pin(state);
+    }
+
+    @Override
+    public void restore(InputStream in) throws IOException {
+        StoreState restored = SnapshotFormat.read(in);
+        leases.restart(restored);
+        waiters.replace(restored);
+        feed.replace(restored);
+        limitRefused = false;
+        state = restored;
+    }
+}

@@ -1,0 +1,151 @@
+package dev.coracle.store.internal.model;
+
+import dev.coracle.Heap;
+import dev.coracle.store.Event;
+import dev.coracle.store.KeyValue;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An estimate of the heap usage of a part of the state, for any JVM configuration. Unlike the sizes that count against
+ * the store's limits, it does not affect {@code apply} and is not in snapshots, so it may change between versions.
+ * {@code FootprintTest} checks the estimates by measurement.
+ *
+ * @param narrow the size in bytes with compressed references
+ * @param wide the size in bytes without compressed references
+ * @param padding the extra bytes that large arrays waste in heap regions of {@link #REGION_BYTES}; larger regions waste
+ *     less
+ */
+public record HeapFootprint(long narrow, long wide, long padding) {
+    public static final HeapFootprint NONE = objects(0, 0);
+
+    /** The size of a lease, including its boxed ID, its map node, its key set and its timer. */
+    public static final HeapFootprint LEASE = objects(312, 408);
+
+    private static final long REGION_BYTES = 1 << 20;
+    private static final int ARRAY_HEADER_BYTES = 16;
+
+    /** The size of one node in a lease's key set. */
+    private static final HeapFootprint LEASE_NODE = objects(40, 56);
+
+    /** The size of one entry's share of a {@link KeyTree} whose nodes have the minimum fill. */
+    private static final HeapFootprint PLACE = objects(28, 38);
+
+    /** The size of a {@link KeyTree} node with {@link #USUAL_ITEMS} items, excluding its key and hint arrays. */
+    private static final HeapFootprint NODE = objects(160, 272);
+
+    /**
+     * The size of a node's key and hint arrays, which it shares with its previous version unless keys are added or
+     * removed.
+     */
+    private static final HeapFootprint NODE_KEYS = objects(352, 448);
+
+    private static final int USUAL_ITEMS = 24;
+
+    private static final HeapFootprint KEY_VALUE = objects(56, 64);
+    private static final HeapFootprint BYTE_STRING = objects(24, 24);
+
+    /** The size of an event, including the references to it from its revision and an {@link EventIndex}. */
+    private static final HeapFootprint EVENT = objects(36, 56);
+
+    /**
+     * The size of a revision, including its slot in the history. Few revisions also have an event list or a
+     * {@link Keyspace}.
+     */
+    private static final HeapFootprint REVISION = objects(72, 96);
+
+    private static HeapFootprint objects(long narrow, long wide) {
+        return new HeapFootprint(narrow, wide, 0);
+    }
+
+    /** Returns the size in bytes on the given heap. */
+    public long on(Heap heap) {
+        return (heap.compressedReferences() ? narrow : wide) + (heap.regionBytes() == 0 ? 0 : padding);
+    }
+
+    /** Returns the size in bytes in the worst JVM configuration. */
+    public long atMost() {
+        return wide + padding;
+    }
+
+    public HeapFootprint plus(HeapFootprint other) {
+        return new HeapFootprint(narrow + other.narrow, wide + other.wide, padding + other.padding);
+    }
+
+    public HeapFootprint minus(HeapFootprint other) {
+        return new HeapFootprint(narrow - other.narrow, wide - other.wide, padding - other.padding);
+    }
+
+    HeapFootprint times(long count) {
+        return new HeapFootprint(narrow * count, wide * count, padding * count);
+    }
+
+    /** Returns the size of a current entry, or {@link #NONE} for null. */
+    static HeapFootprint ofEntry(@Nullable KeyValue entry) {
+        return entry == null ? NONE : ofEntry(entry.key().size(), entry.value().size(), entry.lease() != 0);
+    }
+
+    /** Returns the size of a key and its value, including its share of the tree and of its lease's key set. */
+    public static HeapFootprint ofEntry(int keyBytes, int valueBytes, boolean leased) {
+        return PLACE.plus(leased ? LEASE_NODE : NONE)
+                .plus(KEY_VALUE)
+                .plus(ofBytes(keyBytes))
+                .plus(ofBytes(valueBytes));
+    }
+
+    /**
+     * Returns the size that a revision adds to the history: its events, the entries that they replace, and the paths to
+     * those entries in the previous tree. The paths count although few revisions keep a tree, because reads can
+     * recreate that many nodes.
+     *
+     * @param keysBefore the number of keys in the previous tree
+     */
+    static HeapFootprint ofRevision(List<Event> events, int keysBefore) {
+        HeapFootprint sum = REVISION.plus(ofPaths(events, keysBefore));
+        for (Event event : events) {
+            sum = sum.plus(ofEvent(event));
+            KeyValue previous = event.previous();
+            if (previous != null) {
+                sum = sum.plus(KEY_VALUE).plus(ofBytes(previous.value().size()));
+            }
+        }
+        return sum;
+    }
+
+    /**
+     * Returns the size of an event without its previous entry. All versions of a key share the key's bytes, so only a
+     * deletion is charged for them.
+     */
+    static HeapFootprint ofEvent(Event event) {
+        return event.isDeletion()
+                ? EVENT.plus(KEY_VALUE).plus(ofBytes(event.entry().key().size()))
+                : EVENT;
+    }
+
+    private static HeapFootprint ofBytes(int length) {
+        long array = (ARRAY_HEADER_BYTES + length + 7L) & -8;
+        // An array either fits within one heap region, or has whole regions to itself.
+        long padded = array > REGION_BYTES
+                ? (array + REGION_BYTES - 1) & -REGION_BYTES
+                : REGION_BYTES / (REGION_BYTES / array);
+        return BYTE_STRING.plus(new HeapFootprint(array, array, padded - array));
+    }
+
+    /**
+     * Returns the size of the tree paths that the events copy. All events between two kept trees share the copied
+     * nodes.
+     */
+    private static HeapFootprint ofPaths(List<Event> events, int keys) {
+        long sharing = Math.max(events.size(), RevisionHistory.EVENTS_PER_DERIVED_TREE);
+        long nodes = 1;
+        for (int level = keys / USUAL_ITEMS; level > 0; level /= USUAL_ITEMS) {
+            nodes += Math.min(level + 1, sharing);
+        }
+        long comeOrGo = 0;
+        for (Event event : events) {
+            comeOrGo += event.isDeletion() || event.previous() == null ? 1 : 0;
+        }
+        HeapFootprint all = NODE.times(nodes * events.size()).plus(NODE_KEYS.times(nodes * comeOrGo));
+        return objects(all.narrow / sharing, all.wide / sharing);
+    }
+}

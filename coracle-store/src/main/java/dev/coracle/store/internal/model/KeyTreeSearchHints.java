@@ -1,0 +1,90 @@
+package dev.coracle.store.internal.model;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+
+/**
+ * Speeds up the search in a key tree's node with <em>hints</em>: one array that holds the keys' common prefix and the
+ * next eight bytes of each key. The keys themselves are scattered over the heap, so reading each one would be a cache
+ * miss.
+ */
+final class KeyTreeSearchHints {
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+    private static final int MAX_PREFIX_BYTES = 64;
+
+    private KeyTreeSearchHints() {}
+
+    static byte[] of(byte[][] keys) {
+        if (keys.length == 0) {
+            return new byte[0];
+        }
+        int mismatch = Arrays.mismatch(keys[0], keys[keys.length - 1]);
+        int prefix = Math.min(MAX_PREFIX_BYTES, mismatch < 0 ? keys[0].length : mismatch);
+        byte[] hints = new byte[prefix + keys.length * Long.BYTES];
+        System.arraycopy(keys[0], 0, hints, 0, prefix);
+        for (int i = 0; i < keys.length; i++) {
+            LONGS.set(hints, prefix + i * Long.BYTES, hintOf(keys[i], prefix));
+        }
+        return hints;
+    }
+
+    /**
+     * Returns the hints after the key at {@code place} was inserted or removed. Reads the other keys only if the prefix
+     * may change.
+     */
+    static byte[] afterChange(byte[] hints, int countBefore, byte[][] keys, int place) {
+        int prefix = hints.length - countBefore * Long.BYTES;
+        boolean inserted = keys.length > countBefore;
+        if (place == 0 || place >= keys.length - 1) {
+            return of(keys);
+        }
+        int offset = prefix + place * Long.BYTES;
+        byte[] changed = Arrays.copyOf(hints, prefix + keys.length * Long.BYTES);
+        if (inserted) {
+            System.arraycopy(hints, offset, changed, offset + Long.BYTES, hints.length - offset);
+            LONGS.set(changed, offset, hintOf(keys[place], prefix));
+        } else {
+            System.arraycopy(hints, offset + Long.BYTES, changed, offset, changed.length - offset);
+        }
+        return changed;
+    }
+
+    /** Returns the position of a key, or the bitwise complement of its insertion point if it is absent. */
+    static int search(byte[] hints, byte[][] keys, int count, byte[] key) {
+        int prefix = hints.length - count * Long.BYTES;
+        int byPrefix = Arrays.compareUnsigned(key, 0, Math.min(prefix, key.length), hints, 0, prefix);
+        if (byPrefix != 0) {
+            return byPrefix < 0 ? ~0 : ~count;
+        }
+        long hint = hintOf(key, prefix);
+        int low = 0;
+        int high = count;
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            long other = (long) LONGS.get(hints, prefix + middle * Long.BYTES);
+            int order = other == hint ? Arrays.compareUnsigned(keys[middle], key) : Long.compareUnsigned(other, hint);
+            if (order == 0) {
+                return middle;
+            } else if (order < 0) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return ~low;
+    }
+
+    /**
+     * Returns the eight bytes of a key after the prefix, padded with zeros, so that a lower hint always means a lower
+     * key.
+     */
+    private static long hintOf(byte[] key, int prefix) {
+        long hint = 0;
+        for (int i = prefix; i < prefix + Long.BYTES; i++) {
+            hint = hint << Byte.SIZE | (i < key.length ? Byte.toUnsignedInt(key[i]) : 0);
+        }
+        return hint;
+    }
+}

@@ -1,0 +1,394 @@
+package dev.coracle.store.internal.model;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.Heap;
+import dev.coracle.store.Event;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Span;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The retained revisions of the store, each with its keys and events. Immutable for readers: all versions share one
+ * array, and only the latest version appends to it, beyond the part that the others see.
+ *
+ * <p>Only a few revisions keep their key tree, because keeping all trees would be most of the garbage collector's work.
+ * The other trees are derived from the events on demand. Deriving caches further trees, so each part of the history is
+ * derived only once.
+ */
+public final class RevisionHistory {
+    /**
+     * The size that is charged for an event's objects and tree path, in addition to its bytes. It affects
+     * {@code apply}, so all members must use the same value.
+     */
+    private static final int EVENT_OVERHEAD_BYTES = 600;
+
+    /** A new revision keeps its key tree if this many events have occurred since the last revision that kept one. */
+    private static final int EVENTS_PER_KEPT_TREE = 4096;
+
+    /** When a read derives an old revision, it caches a key tree after every this many events. */
+    static final int EVENTS_PER_DERIVED_TREE = 32;
+
+    private static final class Revision {
+        /**
+         * The key tree, or null if it has not been kept or derived. Set at most once. The first revision in an array
+         * always has one.
+         */
+        volatile @Nullable Keyspace keys;
+
+        /**
+         * The revision's single event, or a list if there are several. Omitting the list saves the garbage collector
+         * one object per revision.
+         */
+        private final Object events;
+
+        /** The cumulative size of all events up to this revision. Only differences between revisions are meaningful. */
+        final long total;
+
+        /** The cumulative {@link HeapFootprint} up to this revision, in three fields to save an object. */
+        final long narrow;
+
+        final long wide;
+        final long padding;
+
+        /**
+         * The index of the block that starts at this revision, or otherwise of this revision alone. Built on demand;
+         * concurrent readers build equal ones.
+         */
+        volatile @Nullable EventIndex index;
+
+        Revision(@Nullable Keyspace keys, List<Event> events, long total, HeapFootprint sum) {
+            this.keys = keys;
+            this.events = events.size() == 1 ? events.get(0) : List.copyOf(events);
+            this.total = total;
+            narrow = sum.narrow();
+            wide = sum.wide();
+            padding = sum.padding();
+        }
+
+        @SuppressWarnings("unchecked") // See the constructor.
+        List<Event> events() {
+            return events instanceof Event only ? List.of(only) : (List<Event>) events;
+        }
+
+        /**
+         * Caches a derived key tree unless one is set. Concurrent readers thus continue from the same tree, and their
+         * later trees share its nodes.
+         */
+        synchronized void keep(Keyspace derived) {
+            if (keys == null) {
+                keys = derived;
+            }
+        }
+
+        HeapFootprint sum() {
+            return new HeapFootprint(narrow, wide, padding);
+        }
+    }
+
+    private final Revision[] revisions;
+
+    /** The heap usage of the events of the array's first revision, which have no previous entries. */
+    private final HeapFootprint first;
+
+    /** The array index of the oldest revision. */
+    private final int start;
+
+    private final long oldest;
+    private final long newest;
+    private final boolean compacted;
+
+    private final Keyspace newestKeys;
+
+    /** The number of events since the last revision that was appended with its key tree. */
+    private final int eventsSinceTree;
+
+    private RevisionHistory(
+            Revision[] revisions,
+            HeapFootprint first,
+            int start,
+            long oldest,
+            long newest,
+            boolean compacted,
+            Keyspace newestKeys,
+            int eventsSinceTree) {
+        this.revisions = revisions;
+        this.first = first;
+        this.start = start;
+        this.oldest = oldest;
+        this.newest = newest;
+        this.compacted = compacted;
+        this.newestKeys = newestKeys;
+        this.eventsSinceTree = eventsSinceTree;
+    }
+
+    /** Returns a history with a single revision. The events must have no previous entries. */
+    public static RevisionHistory of(long revision, boolean compacted, Keyspace keys, List<Event> events) {
+        Revision[] only = {new Revision(keys, events, 0, HeapFootprint.NONE)};
+        return new RevisionHistory(only, footprintOf(events), 0, revision, revision, compacted, keys, 0);
+    }
+
+    private static HeapFootprint footprintOf(List<Event> events) {
+        return events.stream().map(HeapFootprint::ofEvent).reduce(HeapFootprint.NONE, HeapFootprint::plus);
+    }
+
+    public long oldest() {
+        return oldest;
+    }
+
+    public long newest() {
+        return newest;
+    }
+
+    /** Returns the revision of the last compaction, or 0 if there has been none. */
+    public long compacted() {
+        return compacted ? oldest : 0;
+    }
+
+    /** Returns the size of all revisions except the oldest, which cannot be dropped. */
+    public long bytes() {
+        return at(newest).total - at(oldest).total;
+    }
+
+    /** Returns the history's heap usage, excluding the current keys. */
+    public HeapFootprint footprint() {
+        return first.plus(after(revisions[0]));
+    }
+
+    /** Returns the part of {@link #footprint} that a compaction could free immediately. */
+    public HeapFootprint compactable() {
+        return after(at(oldest));
+    }
+
+    /**
+     * Returns the first revision after the oldest whose successors together use at most {@code maxBytes} of heap, or
+     * the newest revision.
+     */
+    public long firstWithin(long maxBytes, Heap heap) {
+        return firstFrom(
+                Math.min(oldest + 1, newest), revision -> after(revision).on(heap) <= maxBytes);
+    }
+
+    /**
+     * Returns the first revision that survives the writing of another eighth of the history limit. That is the oldest
+     * revision unless the history is nearly full.
+     */
+    public long firstLasting(long limitBytes) {
+        return firstFrom(oldest, revision -> at(newest).total - revision.total <= limitBytes - limitBytes / 8);
+    }
+
+    /**
+     * Returns the first revision at or after {@code from} that meets the condition, or the newest revision. This is a
+     * binary search, so the condition must also hold for all later revisions.
+     */
+    private long firstFrom(long from, Predicate<Revision> condition) {
+        long low = from;
+        long high = newest;
+        while (low < high) {
+            long middle = (low + high) >>> 1;
+            if (condition.test(at(middle))) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+        return low;
+    }
+
+    /**
+     * Returns a rough upper bound on the heap that an earlier version of this history retains in addition to this
+     * version.
+     */
+    public long droppedSince(RevisionHistory earlier) {
+        long dropped = revisions[0].sum().minus(earlier.revisions[0].sum()).atMost();
+        return dropped <= 0 ? 0 : earlier.first.atMost() + dropped;
+    }
+
+    private HeapFootprint after(Revision revision) {
+        return at(newest).sum().minus(revision.sum());
+    }
+
+    /** Returns the keys as of a revision, which must be in the history. */
+    public Keyspace keysAt(long revision) {
+        return revision == newest ? newestKeys : keysAt(revision, Span.all());
+    }
+
+    /**
+     * Returns a keyspace that matches the given revision within a key range. Keys outside the range may be from other
+     * revisions.
+     */
+    public Keyspace keysAt(long revision, Span span) {
+        int place = placeOf(revision);
+        if (revision == newest || (span.isSingle() && isUnchangedSince(revision, span.key()))) {
+            return newestKeys;
+        }
+        Keyspace kept = revisions[place].keys;
+        if (kept != null) {
+            return kept;
+        }
+        return isRecent(place) ? undoTo(place, span) : redoTo(place, span);
+    }
+
+    private boolean isUnchangedSince(long revision, ByteString key) {
+        KeyValue entry = newestKeys.get(key);
+        return entry != null && entry.modRevision() <= revision;
+    }
+
+    private boolean isRecent(int place) {
+        int events = 0;
+        for (int i = placeOf(newest); i > place && events < EVENTS_PER_DERIVED_TREE; i--) {
+            events += revisions[i].events().size();
+        }
+        return events < EVENTS_PER_DERIVED_TREE;
+    }
+
+    /**
+     * Derives a recent revision by undoing events from the current keys. A reader that closely follows the writes thus
+     * caches no trees.
+     */
+    private Keyspace undoTo(int place, Span span) {
+        Keyspace keys = newestKeys;
+        for (int i = placeOf(newest); i > place; i--) {
+            keys = keys.before(revisions[i].events(), span);
+        }
+        return keys;
+    }
+
+    private Keyspace redoTo(int place, Span span) {
+        int base = place;
+        while (revisions[base].keys == null) {
+            base--;
+        }
+        int events = 0;
+        for (int i = base + 1; i <= place; i++) {
+            events += revisions[i].events().size();
+            if (events >= EVENTS_PER_DERIVED_TREE) {
+                revisions[i].keep(redo(base, i, Span.all()));
+                base = i;
+                events = 0;
+            }
+        }
+        return redo(base, place, span);
+    }
+
+    private Keyspace redo(int base, int place, Span span) {
+        Keyspace keys = Objects.requireNonNull(revisions[base].keys);
+        for (int i = base + 1; i <= place; i++) {
+            keys = keys.after(revisions[i].events(), span);
+        }
+        return keys;
+    }
+
+    /**
+     * Returns the events of a revision, which must be in the history. Pass each through {@link #visible} before
+     * returning it to a client.
+     */
+    public List<Event> eventsAt(long revision) {
+        return at(revision).events();
+    }
+
+    /**
+     * Returns the index of the block that starts at revision {@code first}, or null if the history does not have the
+     * whole block.
+     */
+    @Nullable
+    EventIndex index(long first) {
+        if (first < oldest || newest - first < EventIndex.REVISIONS - 1) {
+            return null;
+        }
+        return indexAt(first, EventIndex.REVISIONS);
+    }
+
+    /** Returns the index of a single revision, or null if a block starts at that revision. */
+    @Nullable
+    EventIndex indexOfOne(long revision) {
+        return revision % EventIndex.REVISIONS == 0 ? null : indexAt(revision, 1);
+    }
+
+    private EventIndex indexAt(long first, int count) {
+        Revision owner = at(first);
+        EventIndex index = owner.index;
+        if (index == null) {
+            index = new EventIndex(this, first, count);
+            owner.index = index;
+        }
+        return index;
+    }
+
+    /**
+     * Returns an event as clients see it. Events of the oldest revision lose their previous entries, because snapshots
+     * do not store those.
+     */
+    public Event visible(Event event) {
+        return event.revision() == oldest ? event.withoutPrevious() : event;
+    }
+
+    private Revision at(long revision) {
+        return revisions[placeOf(revision)];
+    }
+
+    private int placeOf(long revision) {
+        return start + (int) Objects.checkIndex(revision - oldest, newest - oldest + 1);
+    }
+
+    /** Returns a history with the next revision appended. Must be called at most once on each version. */
+    public RevisionHistory append(Keyspace keys, List<Event> events) {
+        int count = (int) (newest - oldest + 1);
+        if (start + count == revisions.length) {
+            return withNewArray().append(keys, events);
+        }
+        long added = 0;
+        for (Event event : events) {
+            KeyValue previous = event.previous();
+            added += EVENT_OVERHEAD_BYTES
+                    + event.entry().key().size()
+                    + event.entry().value().size()
+                    + (previous == null ? 0 : previous.value().size());
+        }
+        Revision last = at(newest);
+        HeapFootprint sum = last.sum().plus(HeapFootprint.ofRevision(events, newestKeys.size()));
+        int sinceTree = eventsSinceTree + events.size();
+        boolean keepsTree = sinceTree >= EVENTS_PER_KEPT_TREE;
+        revisions[start + count] = new Revision(keepsTree ? keys : null, events, last.total + added, sum);
+        return new RevisionHistory(
+                revisions, first, start, oldest, newest + 1, compacted, keys, keepsTree ? 0 : sinceTree);
+    }
+
+    /** Returns a history without the revisions before the given one. */
+    RevisionHistory compact(long revision) {
+        RevisionHistory rest = new RevisionHistory(
+                revisions, first, placeOf(revision), revision, newest, true, newestKeys, eventsSinceTree);
+        // The array still refers to the dropped revisions, so copy it once they exceed an eighth of the rest, or a
+        // sixteenth if no key tree has to be derived for the copy.
+        long kept = rest.compactable().atMost();
+        long allowed = at(revision).keys == null ? kept / 8 : kept / 16;
+        return footprint().atMost() - kept > allowed ? rest.withNewArray() : rest;
+    }
+
+    /** Returns a history from which the oldest revisions are dropped until the rest take at most {@code maxBytes}. */
+    RevisionHistory limitedTo(long maxBytes) {
+        long revision = oldest;
+        while (at(newest).total - at(revision).total > maxBytes) {
+            revision++;
+        }
+        return revision == oldest ? this : compact(revision);
+    }
+
+    private RevisionHistory withNewArray() {
+        int count = (int) (newest - oldest + 1);
+        Revision[] copy = new Revision[count + count / 2 + 16];
+        System.arraycopy(revisions, start, copy, 0, count);
+        if (start == 0) {
+            return new RevisionHistory(copy, first, 0, oldest, newest, compacted, newestKeys, eventsSinceTree);
+        }
+        // Drop the previous entries of the oldest revision: clients never see them, and they may be as large as the
+        // store.
+        List<Event> events =
+                copy[0].events().stream().map(Event::withoutPrevious).toList();
+        copy[0] = new Revision(keysAt(oldest), events, copy[0].total, copy[0].sum());
+        return new RevisionHistory(
+                copy, footprintOf(events), 0, oldest, newest, compacted, newestKeys, eventsSinceTree);
+    }
+}
