@@ -1,13 +1,13 @@
 package dev.coracle.race;
 
-/** What a thread of Aeron does when it finds no work. */
+/** The idle strategies that Aeron's threads can use when they have no work. */
 public enum AeronIdle {
-    /** It offers its core to other threads: the fastest on two cores. */
+    /** Yields the CPU to other threads. This is the fastest strategy on two cores. */
     YIELD,
-    /** It spins, then yields, then sleeps for up to a millisecond: Aeron's default. */
+    /** Spins, then yields, then sleeps for up to a millisecond. This is Aeron's default. */
     BACKOFF,
-    /** It sleeps for 50 µs. */
+    /** Sleeps for 50 µs. */
     SLEEP,
-    /** It keeps its core, so every thread needs one. */
+    /** Busy-spins, so every thread needs its own core. */
     SPIN
 }

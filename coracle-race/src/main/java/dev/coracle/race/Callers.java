@@ -1,14 +1,14 @@
 package dev.coracle.race;
 
-/** Where the callers are. */
+/** The place from which the benchmark's callers send their requests. */
 public enum Callers {
-    /** In the leader's process, and they call its node. */
+    /** The callers run in the leader's process, and call the leader directly. */
     LEADER("at the leader"),
-    /** In a follower's process, and they call its node, which forwards. */
+    /** The callers run in a follower's process, and call that follower, which forwards to the leader. */
     FOLLOWER("at a follower"),
-    /** In the process of all nodes, and they call each in turn, as a load balancer before the members would. */
+    /** The callers run in the process that holds all nodes, and call the nodes round-robin, like a load balancer. */
     ALL("at all members"),
-    /** They call the implementation's client, which reaches the nodes over loopback. */
+    /** The callers use the implementation's remote client, which reaches the nodes over loopback. */
     CLIENT("in a client");
 
     private final String text;
@@ -17,7 +17,7 @@ public enum Callers {
         this.text = text;
     }
 
-    /** The words for it in tables and sentences. */
+    /** Returns a description for use in the report. */
     String text() {
         return text;
     }

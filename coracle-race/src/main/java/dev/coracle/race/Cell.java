@@ -1,28 +1,29 @@
 package dev.coracle.race;
 
 /**
- * One row of the results, which is measured once in each turn of each round.
+ * One benchmark configuration, which is one row of the results. It is measured once in each turn (repetition) of each
+ * round.
  *
- * @param afterSeconds how long the contestant has been under load before, at least
- * @param load how many requests the callers make
- * @param request what they ask for
- * @param contestant whom they ask
- * @param callers where they are
+ * @param afterSeconds the minimum time that the implementation has been under load before the measurement
+ * @param load the concurrency or rate of the requests
+ * @param request the kind of request
+ * @param contestant the implementation under test
+ * @param callers where the callers run
  */
 record Cell(int afterSeconds, Load load, Request request, Contestant contestant, Callers callers) {
-    /** Tells whether the contestant can be measured in this way. */
+    /** Checks whether the implementation under test supports this configuration. */
     boolean exists() {
         return contestant.callers().contains(callers)
                 && contestant.takes(request)
                 && (contestant != Contestant.DISK || load.arrival() == Load.Arrival.IN_FLIGHT);
     }
 
-    /** The same with callers at the leader. */
+    /** Returns a copy of this configuration with the callers at the leader. */
     Cell atLeader() {
         return new Cell(afterSeconds, load, request, contestant, Callers.LEADER);
     }
 
-    /** The same for Coracle. */
+    /** Returns a copy of this configuration with Coracle as the implementation under test. */
     Cell ofCoracle() {
         return new Cell(afterSeconds, load, request, Contestant.CORACLE, callers);
     }

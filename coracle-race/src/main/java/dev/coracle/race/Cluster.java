@@ -8,14 +8,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The processes of one contestant in one round: one for everything, or one for each node and, if callers are there, one for
- * the client. Every method throws a {@link TrialException} if a process has failed or takes too long.
+ * The processes of one implementation under test in one round. Either one process runs everything, or each node and the
+ * client has its own. Every method throws a {@link TrialException} if a process has failed or times out.
  */
 public final class Cluster implements AutoCloseable {
-    /** What a contestant has for its start, for an election, and for an order beside the time that the order names. */
+    /** The timeout for a start or an election, and the extra time that a command gets beyond its own duration. */
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    /** Aeron's library Agrona calls an internal method of the JDK that Java 25 has changed. */
+    /**
+     * The newest Java version on which Aeron runs. Its library Agrona calls an internal JDK method that changed in Java
+     * 25.
+     */
     private static final int LAST_JAVA_OF_AERON = 24;
 
     private static final int ANSWER_POLL_MILLIS = 200;
@@ -28,7 +31,7 @@ public final class Cluster implements AutoCloseable {
     private final int round;
     private final Site site;
 
-    /** Those of the nodes by their numbers, and the client's last. */
+    /** The nodes' processes in order of node number, followed by the client's process. */
     private final List<TrialProcess> processes = new ArrayList<>();
 
     private @Nullable TrialProcess killed;
@@ -58,7 +61,7 @@ public final class Cluster implements AutoCloseable {
         for (TrialProcess process : processes) {
             awaitAnswer(process, PATIENCE);
         }
-        // Nodes that start together may replace their first leader at once.
+        // Wait and look again, because nodes that start together may quickly replace their first leader.
         findLeader();
         TimeUnit.MILLISECONDS.sleep(SETTLE_MILLIS);
         leader = findLeader();
@@ -75,7 +78,7 @@ public final class Cluster implements AutoCloseable {
         return hasClient ? List.of("0", "1", "2", "") : List.of("0", "1", "2");
     }
 
-    /** Has callers make a load for so long. */
+    /** Runs a load for the given time, and returns the measurement. */
     public Sample call(Callers callers, Request request, Load load, Duration time)
             throws InterruptedException, TrialException {
         int target = target(callers);
@@ -92,7 +95,10 @@ public final class Cluster implements AutoCloseable {
         return Duration.ofNanos(Long.parseLong(ask(target, order, PATIENCE.plus(Outage.LIMIT))));
     }
 
-    /** The rounds take both followers in turn, since an implementation may prefer one of them. */
+    /**
+     * Returns the node or client that the callers use. Rounds alternate between the two followers, because an
+     * implementation may favor one.
+     */
     private int target(Callers callers) {
         return switch (callers) {
             case LEADER -> leader;
@@ -114,7 +120,7 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    /** How often another node was the leader after a load than before it. */
+    /** Returns the number of loads during which the leader changed. */
     int leaderChanges() {
         return leaderChanges;
     }
@@ -159,14 +165,14 @@ public final class Cluster implements AutoCloseable {
                 + " s and was ended: leave it out with --only");
     }
 
-    /** Stops all processes, if they run. */
+    /** Suspends all processes, unless they are already suspended. */
     void pause() throws IOException {
         if (pause == null) {
             pause = new Pause(systemProcesses());
         }
     }
 
-    /** Continues all processes, if they are stopped. */
+    /** Resumes all processes if they are suspended. */
     void resume() throws IOException {
         if (pause != null) {
             pause.end();

@@ -3,7 +3,7 @@ package dev.coracle.race;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Who takes part: implementations of Raft, and yardsticks that show what the machine allows. */
+/** The systems under test: Raft implementations, and baselines that show the limits of the machine. */
 public enum Contestant {
     CORACLE("CoracleNode", "CoracleClient", "coracle", "Coracle %s with its defaults"),
     JRAFT(
@@ -53,22 +53,27 @@ public enum Contestant {
         this.remark = remark;
     }
 
-    /** The name in options and tables. */
+    /** Returns this system's name in command-line options and tables. */
     String title() {
         return Titles.of(this);
     }
 
-    /** The class of its {@link Node}; the disk has none. */
+    /** Returns the name of this system's {@link Node} class. The disk baseline has none. */
     String nodeClass() {
         return PACKAGE + node;
     }
 
-    /** The class of its client, a {@link Target}, if it has callers there. */
+    /**
+     * Returns the name of this system's client class, which implements {@link Target}. Not every system has a client.
+     */
     String clientClass() {
         return PACKAGE + client;
     }
 
-    /** Where it can have callers. Only Coracle's followers forward, and Aeron's nodes take commands only from clients. */
+    /**
+     * Returns the places where this system supports callers. Only Coracle's followers forward requests, and Aeron's
+     * nodes accept commands only from clients.
+     */
     List<Callers> callers() {
         return switch (this) {
             case CORACLE -> List.of(Callers.values());
@@ -78,12 +83,12 @@ public enum Contestant {
         };
     }
 
-    /** Tells whether the race measures such requests of it. */
+    /** Checks whether the benchmark measures this kind of request for this system. */
     boolean takes(Request request) {
         return request == Request.WRITE || this == CORACLE;
     }
 
-    /** Which cells it has, as the end of a sentence. */
+    /** Describes the configurations that this system supports, as the end of a sentence. */
     String scope() {
         if (this == DISK) {
             return "it has only writes with a number in flight, listed at the leader";
@@ -92,7 +97,7 @@ public enum Contestant {
                 + callers().stream().map(Callers::text).collect(Collectors.joining(" or "));
     }
 
-    /** What a reader of the results must know about it. */
+    /** Returns the note on this system that is printed with the results. */
     String remark() {
         return artifact.isEmpty()
                 ? remark

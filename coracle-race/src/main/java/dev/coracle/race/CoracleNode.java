@@ -27,7 +27,7 @@ public final class CoracleNode implements Node {
         member = builder.start();
     }
 
-    /** Tells a member its address, its folder and the others. */
+    /** Configures a member with its address, its data directory and the initial members. */
     public static void configure(RaftBuilder<?, ?, ?> builder, Place place) {
         builder.raftAddress(place.site().address(place.number()))
                 .dataDirectory(place.folder())

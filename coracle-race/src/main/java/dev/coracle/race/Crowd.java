@@ -7,16 +7,16 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 
-/** Threads for calls that block. */
+/** Runs blocking jobs concurrently on a thread pool. */
 public final class Crowd {
     private Crowd() {}
 
-    /** Work that has a number. */
+    /** A job that receives its number as an argument. */
     public interface Job {
         void run(int number) throws Exception;
     }
 
-    /** Runs the jobs from 0 to {@code jobs - 1} on so many threads, and waits for all. */
+    /** Runs the jobs numbered 0 to {@code jobs - 1} on {@code threads} threads, and waits for all of them. */
     public static void run(int threads, int jobs, Job job) throws InterruptedException, ExecutionException {
         ExecutorService pool = Executors.newFixedThreadPool(threads);
         try {

@@ -3,13 +3,13 @@ package dev.coracle.race;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Threads that work until their process ends. */
+/** Starts daemon threads, which run until the process exits. */
 public final class Daemon {
     private Daemon() {}
 
-    /** What a thread does. */
+    /** The code that a daemon thread runs. */
     public interface Job {
-        /** Works; a failure ends the thread and is printed. */
+        /** Runs the job. An exception is printed and ends the thread. */
         void run() throws IOException, InterruptedException;
     }
 

@@ -6,9 +6,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** The race for the time without a leader: for each round and cell, a new cluster is warmed up and loses its leader once. */
+/**
+ * The failover benchmark. For each round and configuration, it starts and warms up a new cluster, kills the leader, and
+ * measures the outage.
+ */
 final class FailoverRace {
-    /** As many writes as an {@link Outage} sends. */
+    /** A load with the same write rate that an {@link Outage} uses. */
     static final Load LIGHT_LOAD = Load.random((int) Duration.ofSeconds(1).dividedBy(Outage.GAP));
 
     private final Plan plan;
@@ -16,7 +19,7 @@ final class FailoverRace {
     private final PrintWriter progress;
     private final FailoverTable table;
 
-    /** @param table gets the times */
+    /** Creates the benchmark, which records the measured times in {@code table}. */
     FailoverRace(Plan plan, Trials trials, PrintWriter progress, FailoverTable table) {
         this.plan = plan;
         this.trials = trials;
@@ -24,7 +27,7 @@ final class FailoverRace {
         this.table = table;
     }
 
-    /** Runs all rounds, and tells whether no contestant failed. */
+    /** Runs all rounds, and returns true if no system under test failed. */
     boolean run() throws IOException, InterruptedException {
         boolean complete = true;
         for (int round = 0; round < plan.rounds(); round++) {
@@ -54,7 +57,8 @@ final class FailoverRace {
         try (Cluster cluster = new Cluster(trials, plan, cell.contestant(), round)) {
             cluster.start();
             new WarmUp(List.of(cell)).run(cluster::call, plan.warm(), cell.afterSeconds());
-            // The followers catch up, and the kill meets their timers at a random point.
+            // Run a light load for a random time, so that the followers catch up and the kill hits their timers at a
+            // random point.
             Duration calm = Duration.ofMillis(ThreadLocalRandom.current().nextLong(500, 1_500));
             cluster.call(cell.callers(), cell.request(), cell.load(), calm);
             return cluster.killLeader(cell.callers());

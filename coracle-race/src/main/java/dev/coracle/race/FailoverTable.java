@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The times of a {@link FailoverRace}. */
+/** The failover times that a {@link FailoverRace} has measured. */
 final class FailoverTable implements Findings {
     private static final double NANOS_PER_MILLI = 1e6;
 

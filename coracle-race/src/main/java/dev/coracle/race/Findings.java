@@ -2,20 +2,20 @@ package dev.coracle.race;
 
 import java.util.List;
 
-/** What a race has measured, as the parts of a {@link Report}. */
+/** The results of a benchmark, in the form that a {@link Report} prints. */
 interface Findings {
-    /** In place of the figures of a cell that does not exist. */
+    /** The text shown instead of numbers for an unsupported configuration. */
     String NO_SUCH_CELL = "no such cell";
 
-    /** In place of those of a cell whose contestant failed in every round. */
+    /** The text shown instead of numbers for a system that failed in every round. */
     String FAILED = "failed";
 
-    /** How it was measured, a sentence a line. */
+    /** Describes the measurement method, one sentence per element. */
     List<String> method();
 
-    /** The figures. */
+    /** Returns the table of results. */
     MarkdownTable table();
 
-    /** What makes the figures of a contestant worth less, each as a clause. */
+    /** Returns the problems that make a system's results less reliable, each as a clause. */
     List<String> troubles(Contestant contestant);
 }

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Ports for nodes that must know each other's before they listen. They are below those that systems hand out by themselves,
- * so that no socket of a node that starts takes the port of the next.
+ * Finds ports for nodes that must know each other's addresses before they start. The ports are below the ephemeral
+ * range, so that one node's outgoing connections cannot take another node's port.
  */
 public final class FreePorts {
     private static final int FIRST = 20_000;
@@ -19,7 +19,7 @@ public final class FreePorts {
 
     private FreePorts() {}
 
-    /** So many ports of the loopback interface that were free for TCP and UDP a moment ago. */
+    /** Returns {@code count} loopback ports that were just free for both TCP and UDP. */
     public static List<Integer> find(int count) throws IOException {
         List<Integer> ports = new ArrayList<>();
         int start = ThreadLocalRandom.current().nextInt(RANGE);

@@ -3,34 +3,34 @@ package dev.coracle.race;
 import java.util.Locale;
 
 /**
- * How many requests the callers make.
+ * The load that the callers generate.
  *
- * @param arrival what decides when the next request is made
- * @param amount the requests in flight, or those that arrive in a second
+ * @param arrival what triggers the next request
+ * @param amount the number of requests in flight, or the requests per second, depending on {@code arrival}
  */
 public record Load(Arrival arrival, int amount) {
-    /** What each of the contestants takes at once with its defaults. */
+    /** The maximum number of requests in flight, which every system under test accepts with its default settings. */
     public static final int MOST_IN_FLIGHT = 4_096;
 
     /** What decides when the next request is made. */
     public enum Arrival {
-        /** The answer to an earlier one. */
+        /** A closed loop: each response triggers the next request. */
         IN_FLIGHT,
-        /** Chance. */
+        /** An open loop: requests arrive at random times. */
         RANDOM
     }
 
-    /** So many are under way at any moment. */
+    /** Returns a closed-loop load with the given number of requests in flight. */
     public static Load inFlight(int number) {
         return new Load(Arrival.IN_FLIGHT, number);
     }
 
-    /** So many arrive in a second, on average. */
+    /** Returns an open-loop load with the given average number of requests per second. */
     public static Load random(int perSecond) {
         return new Load(Arrival.RANDOM, perSecond);
     }
 
-    /** The words for it in tables and sentences. */
+    /** Returns a description for use in the report. */
     public String text() {
         return String.format(
                 Locale.ROOT, "%,d %s", amount, arrival == Arrival.RANDOM ? "a second at random" : "in flight");

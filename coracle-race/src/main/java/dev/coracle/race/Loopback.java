@@ -5,7 +5,7 @@ import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Socket;
 
-/** Connections between nodes that start at the same time. */
+/** Opens loopback connections between nodes that start concurrently. */
 public final class Loopback {
     private static final int POLL_MILLIS = 10;
 
@@ -20,7 +20,7 @@ public final class Loopback {
                     socket.setTcpNoDelay(true);
                     return socket;
                 }
-                // Nobody listens there yet, and the system has connected the socket to itself.
+                // Nothing listens on that port yet, and the system has connected the socket to itself.
                 socket.close();
             } catch (ConnectException e) {
                 Thread.sleep(POLL_MILLIS);

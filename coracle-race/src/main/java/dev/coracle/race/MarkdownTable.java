@@ -4,28 +4,30 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A table as Markdown whose columns line up: words at the left, figures at the right. */
+/** A Markdown table with aligned columns: text columns on the left, and numeric columns on the right. */
 public final class MarkdownTable {
     private final List<List<String>> rows = new ArrayList<>();
     private final int wordColumns;
 
     /**
-     * @param words the heads of the first columns
-     * @param figures the heads of the others
+     * Creates a table with a header row.
+     *
+     * @param words the headers of the text columns
+     * @param figures the headers of the numeric columns
      */
     public MarkdownTable(List<String> words, List<String> figures) {
         wordColumns = words.size();
         add(words, figures);
     }
 
-    /** Adds a row; figures that it lacks at its end stay empty. */
+    /** Adds a row. Missing trailing numbers are left empty. */
     public void add(List<String> words, List<String> figures) {
         List<String> row = new ArrayList<>(words);
         row.addAll(figures);
         rows.add(row);
     }
 
-    /** Writes the head and all rows. */
+    /** Prints the header and all rows. */
     public void print(PrintWriter out) {
         int[] widths = new int[rows.get(0).size()];
         for (List<String> row : rows) {

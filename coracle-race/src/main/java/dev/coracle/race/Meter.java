@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The callers of one measurement: one thread that makes a load and takes its {@link Sample}. */
+/** Generates a load from one thread, and measures it as a {@link Sample}. */
 public final class Meter {
     private static final int FIRST_ANSWER_SECONDS = 20;
     private static final int RETRY_MILLIS = 10;
@@ -24,10 +24,10 @@ public final class Meter {
     private final Supplier<CompletableFuture<?>> request;
     private @Nullable Throwable firstFailure;
 
-    /** Those of all loads that arrived at random. */
+    /** The latencies of all open-loop runs so far. */
     private final LatencyHistogram latencies = new LatencyHistogram();
 
-    /** @param request makes one request */
+    /** Creates a meter that calls {@code request} to send each request. */
     public Meter(Supplier<CompletableFuture<?>> request) {
         this.request = request;
     }
@@ -39,7 +39,7 @@ public final class Meter {
         return Sample.of(syncs.perSecond(), syncs.latencies(), processorNanos() - processor, 0, 0);
     }
 
-    /** Makes a load for so long, and leaves nothing under way. */
+    /** Runs a load for {@code millis} milliseconds, waits for all responses, and returns the measurement. */
     public Sample measure(Load load, long millis) throws InterruptedException {
         awaitFirstAnswer();
         long nanos = TimeUnit.MILLISECONDS.toNanos(millis);
@@ -53,7 +53,10 @@ public final class Meter {
         return sample;
     }
 
-    /** Like {@link #measure} with so many in flight, but any answer makes room for the next request, not only the oldest. */
+    /**
+     * Like {@link #measure} with a closed loop, except that any response triggers the next request, not only the oldest
+     * request's.
+     */
     public Sample measureIndependent(int callers, long millis) throws InterruptedException {
         awaitFirstAnswer();
         IndependentCallers loop = new IndependentCallers(callers, request, this::onFailure);
@@ -72,7 +75,7 @@ public final class Meter {
         return latencies.quantile(0.99) / 1e6;
     }
 
-    /** A client may have to connect, and to find the leader. */
+    /** Sends requests until one succeeds, because a client may first have to connect and find the leader. */
     private void awaitFirstAnswer() throws InterruptedException {
         long begin = System.nanoTime();
         while (true) {
@@ -114,14 +117,17 @@ public final class Meter {
         return Sample.of(result.perSecond(), result.latencies(), processor, result.failed(), result.unsent());
     }
 
-    /** Failures are counted, and none ends the measurement. */
+    /** Remembers the first failure. Failures never abort a measurement. */
     private void onFailure(Throwable failure) {
         if (firstFailure == null) {
             firstFailure = failure;
         }
     }
 
-    /** The processor time of the processes that have this one's parent. Those of other contestants are stopped. */
+    /**
+     * Returns the total CPU time of this process and its siblings. The processes of other systems under test are
+     * suspended, so they add nothing.
+     */
     private static long processorNanos() {
         return ProcessHandle.current().parent().stream()
                 .flatMap(ProcessHandle::children)

@@ -1,8 +1,8 @@
 package dev.coracle.race;
 
 /**
- * One durable node of a cluster. An implementation has a public constructor that takes a {@link Place} and starts the node;
- * it may wait for the other nodes. No node is ever closed: its process ends.
+ * One durable node of a system under test. An implementation must have a public constructor that takes a {@link Place}
+ * and starts the node, and that may wait for the other nodes. Nodes are never closed; their process is killed instead.
  */
 public interface Node extends Target {
     /** How many nodes every cluster has. */

@@ -1,17 +1,20 @@
 package dev.coracle.race;
 
-/** What the race tells a {@link Trial} to do, as one line of its standard input. Each is answered with one line. */
+/**
+ * A command that the benchmark sends to a {@link Trial} process, as one line on its standard input. The process
+ * responds with one line.
+ */
 sealed interface Order {
-    /** In place of the number of a node: the client. */
+    /** The target value that selects the client instead of a node. */
     int CLIENT = -1;
 
-    /** In place of the number of a node: all nodes in turn. Only where one process has them all. */
+    /** The target value that selects all nodes round-robin. Valid only if one process runs all nodes. */
     int ALL_NODES = -2;
 
-    /** The line that {@link #parse} reads. */
+    /** Formats this command as the line that {@link #parse} reads. */
     String toLine();
 
-    /** The order of a line. */
+    /** Parses a command from a line. */
     static Order parse(String line) {
         String[] fields = line.split(" ", -1);
         return switch (fields[0]) {
@@ -27,7 +30,7 @@ sealed interface Order {
         };
     }
 
-    /** Tell whether a node of this process leads. */
+    /** A command that asks whether a node of this process is the leader. */
     record Leads(int node) implements Order {
         @Override
         public String toLine() {
@@ -35,7 +38,7 @@ sealed interface Order {
         }
     }
 
-    /** Put a load on a node of this process or on the client, and answer with the {@link Sample}. */
+    /** A command that runs a load against a node of this process or the client. The response is the {@link Sample}. */
     record Call(int target, Request request, Load load, long millis) implements Order {
         @Override
         public String toLine() {
@@ -44,7 +47,10 @@ sealed interface Order {
         }
     }
 
-    /** Kill the leader's process, and answer with the nanoseconds until a node or the client acknowledges a write. */
+    /**
+     * A command that kills the leader's process. The response is the number of nanoseconds until the target
+     * acknowledges a write.
+     */
     record Kill(int target, long leaderPid) implements Order {
         @Override
         public String toLine() {

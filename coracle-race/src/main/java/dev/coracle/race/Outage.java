@@ -8,17 +8,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * The time from the death of a leader to the next acknowledged write, as callers see it that outlive the leader.
+ * Measures the time from killing a leader to the next acknowledged write, as seen by callers in another process.
  *
- * <p>They send a write every {@link #GAP} without waiting for earlier ones, so a write that is lost with the leader holds up
- * no other. When the newest write fails they send the next at once. Only writes that were sent after the kill count: the old
- * leader's last answers may still be on their way.
+ * <p>The callers send a write every {@link #GAP} without waiting for earlier ones, so a write that is lost with the
+ * leader delays no other. If the newest write fails, they send the next one immediately. Only writes sent after the
+ * kill count, because the old leader's last responses may still be in flight.
  */
 final class Outage {
-    /** From one write to the next. */
+    /** The interval between writes. */
     static final Duration GAP = Duration.ofMillis(5);
 
-    /** After so long the cluster counts as lost. */
+    /** The time after which the cluster is considered not to have recovered. */
     static final Duration LIMIT = Duration.ofSeconds(30);
 
     private static final Duration BEFORE_KILL = Duration.ofMillis(200);
@@ -26,16 +26,16 @@ final class Outage {
     private final Supplier<CompletableFuture<?>> write;
     private final Waiter waiter;
 
-    /** @param write sends one write */
+    /** Creates a measurement that calls {@code write} to send each write. */
     Outage(Supplier<CompletableFuture<?>> write, Waiter waiter) {
         this.write = write;
         this.waiter = waiter;
     }
 
     /**
-     * Kills the leader under this load, and returns the nanoseconds from just before that to the acknowledgement.
+     * Kills the leader while writing, and returns the nanoseconds from just before the kill to the next acknowledgment.
      *
-     * @throws IllegalStateException if none comes within {@link #LIMIT}
+     * @throws IllegalStateException if no write is acknowledged within {@link #LIMIT}
      */
     long measure(Runnable kill) throws InterruptedException {
         long begin = waiter.nanoTime();

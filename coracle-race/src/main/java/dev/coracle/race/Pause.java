@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Processes that are stopped, so that neither their idle threads nor their compilers run in another contestant's turn.
+ * Suspends processes, so that their idle threads and JIT compilers do not run while another system is measured.
  *
- * <p>A shell sends the signals, and continues the processes when its standard input ends. That also happens if the race is
- * killed: a process that stayed stopped would never notice it, and never end.
+ * <p>A helper shell sends the signals, and resumes the processes when its standard input is closed. That also happens
+ * if the benchmark is killed. Otherwise the suspended processes would never notice, and never exit.
  */
 public final class Pause {
     private static final String SCRIPT =
@@ -16,7 +16,7 @@ public final class Pause {
 
     private final Process shell;
 
-    /** Stops the processes. */
+    /** Suspends the processes with SIGSTOP. */
     public Pause(List<Process> processes) throws IOException {
         List<String> command = new ArrayList<>(List.of("sh", "-c", SCRIPT, "race-pause"));
         processes.stream().filter(Process::isAlive).forEach(process -> command.add(String.valueOf(process.pid())));
@@ -28,7 +28,7 @@ public final class Pause {
         }
     }
 
-    /** Continues them. */
+    /** Resumes the processes. */
     public void end() throws IOException {
         shell.getOutputStream().close();
         shell.onExit().join();

@@ -3,14 +3,14 @@ package dev.coracle.race;
 import java.nio.file.Path;
 
 /**
- * Where a node lives.
+ * The identity and location of one node.
  *
- * @param number which of the cluster's nodes it is, from 0 on
- * @param site the cluster's
- * @param folder for the node's files, empty
+ * @param number the node's 0-based number in its cluster
+ * @param site the settings that the whole cluster shares
+ * @param folder an empty directory for the node's files
  */
 public record Place(int number, Site site, Path folder) {
-    /** The port of the node itself. */
+    /** Returns the node's main port. */
     public int port() {
         return site.port(number);
     }

@@ -4,21 +4,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a race measures, and how often.
+ * The settings of a benchmark run: what it measures, and how often.
  *
- * @param contestants who takes part, in this order
- * @param callers where the callers are, each place measured for itself
- * @param requests what they ask for, each measured for itself
- * @param loads how many requests they make, each measured for itself
- * @param size the bytes of a request
- * @param seconds how long one measurement takes
- * @param warm the requests before the first measurement, at least
- * @param warmSeconds after how many seconds of load all cells are measured, ascending
- * @param rounds how often each contestant is started
- * @param turns how often each cell is measured in a round
- * @param mode how the contestants share the machine, and what is measured
- * @param processes whether each node, and the client, has a process of its own
- * @param aeronIdle what idle threads of Aeron do
+ * @param contestants the systems under test, in order
+ * @param callers the places where the callers run, each measured separately
+ * @param requests the kinds of request, each measured separately
+ * @param loads the loads, each measured separately
+ * @param size the size of a request in bytes
+ * @param seconds the duration of one measurement
+ * @param warm the minimum number of warm-up requests before the first measurement
+ * @param warmSeconds the amounts of load time, in ascending order, after each of which all configurations are measured
+ * @param rounds how often each system is started
+ * @param turns how often each configuration is measured in a round
+ * @param mode how the systems share the machine, and what is measured
+ * @param processes whether each node and the client runs in its own process
+ * @param aeronIdle the idle strategy of Aeron's threads
  */
 public record Plan(
         List<Contestant> contestants,
@@ -34,17 +34,19 @@ public record Plan(
         Mode mode,
         boolean processes,
         AeronIdle aeronIdle) {
-    /** How the contestants share the machine, and what is measured. */
+    /** How the systems under test share the machine, and what is measured. */
     enum Mode {
-        /** Rates, and a contestant ends before the next one starts. */
+        /** Measures throughput. Each system is shut down before the next one starts. */
         ONE_BY_ONE,
-        /** Rates, and all contestants of a round live until it ends, stopped while it is another's turn. */
+        /**
+         * Measures throughput. All systems stay up for a whole round, and each is suspended while another is measured.
+         */
         SIDE_BY_SIDE,
-        /** The time without a leader. */
+        /** Measures the outage after the leader is killed. */
         FAILOVER
     }
 
-    /** One turn of Coracle in one process, with commands at the leader. */
+    /** Returns a plan for a single measurement of Coracle in one process, with writes sent at the leader. */
     public static Plan atLeader(Load load, int size) {
         return new Plan(
                 List.of(Contestant.CORACLE),
@@ -71,7 +73,10 @@ public record Plan(
         };
     }
 
-    /** All that was asked for, whether it exists or not. Cells that are compared with each other are neighbours. */
+    /**
+     * Returns all requested configurations, including unsupported ones. Configurations that are compared with each
+     * other are adjacent.
+     */
     List<Cell> cells() {
         List<Cell> cells = new ArrayList<>();
         for (int after : warmSeconds) {
@@ -86,14 +91,17 @@ public record Plan(
         return cells;
     }
 
-    /** The cells of a contestant that exist. */
+    /** Returns the requested configurations that a system supports. */
     List<Cell> cellsOf(Contestant contestant) {
         return cells().stream()
                 .filter(cell -> cell.contestant() == contestant && cell.exists())
                 .toList();
     }
 
-    /** The groups of contestants that live at the same time. Those without a cell are in none. */
+    /**
+     * Returns the sets of systems that are up at the same time. Systems without any supported configuration are
+     * omitted.
+     */
     List<List<Contestant>> heats() {
         List<Contestant> starting = contestants.stream()
                 .filter(contestant -> !cellsOf(contestant).isEmpty())
@@ -104,10 +112,11 @@ public record Plan(
     }
 
     /**
-     * The cells that are measured after so many seconds of load, in the order of one turn. Side by side, every second turn
-     * goes backwards, so that no cell of a pair is always the later one.
+     * Returns the configurations to measure after {@code afterSeconds} of load, in their order for one turn. In
+     * side-by-side mode, every second turn is reversed, so that neither of two compared configurations always runs
+     * later.
      *
-     * @param turn counted through all rounds, from 0 on
+     * @param turn the 0-based number of the turn, counted across all rounds
      */
     List<Cell> order(int afterSeconds, int turn) {
         boolean backwards = mode == Mode.SIDE_BY_SIDE && turn % 2 == 1;

@@ -12,11 +12,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a contestant's process runs: a jar that names the libraries in the folder {@code lib} beside it. SOFAJRaft has a
- * jar of its own, since it does not run with the libraries of the others.
+ * The jar that a system under test runs, whose manifest lists the libraries in the adjacent {@code lib} directory.
+ * SOFAJRaft has a separate jar, because it is incompatible with the other systems' libraries.
  */
 public record Program(Path jar) {
-    /** Every contestant has the same heap: for all nodes together, or for each process. */
+    /** The heap options for a process that runs all nodes. They are the same for every system under test. */
     public static final List<String> SHARED_HEAP = List.of("-Xms1g", "-Xmx2g");
 
     private static final List<String> OWN_HEAP = List.of("-Xms512m", "-Xmx1g");
@@ -24,7 +24,7 @@ public record Program(Path jar) {
     private static final List<String> OPENS_FOR_AERON = List.of(
             "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED", "--add-opens=java.base/java.util.zip=ALL-UNNAMED");
 
-    /** The program of a contestant, as the build leaves it. */
+    /** Returns the program of a system under test, at the location where the build puts it. */
     public static Program of(Contestant contestant) {
         Path own = ownJar();
         return new Program(
@@ -64,7 +64,7 @@ public record Program(Path jar) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(jvmOptions);
-        // Native libraries are unpacked there, by some for each start anew.
+        // Use the run's directory for temporary files, because some native libraries are unpacked again at every start.
         command.add("-Djava.io.tmpdir=" + site.folder());
         command.addAll(List.of("-cp", jar.toString(), main.getName()));
         command.addAll(arguments);
@@ -72,7 +72,10 @@ public record Program(Path jar) {
         return command;
     }
 
-    /** The version of a library that the jar names. The folder may still hold others, from earlier builds. */
+    /**
+     * Returns the version of a library according to the jar's manifest. The lib directory may also contain versions
+     * from earlier builds.
+     */
     public String version(String artifact) {
         try (JarFile file = new JarFile(jar.toFile())) {
             String libraries = file.getManifest().getMainAttributes().getValue(Attributes.Name.CLASS_PATH);

@@ -8,11 +8,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The race for rates and latencies. In each round every contestant is started anew, and in each turn of a round every cell is
- * measured once, so that a drift of the machine meets all of them. Only one contestant runs at any moment.
+ * The throughput and latency benchmark. Each round restarts every system under test, and each turn of a round measures
+ * every configuration once, so that changes in the machine's speed affect all of them. Only one system runs at a time.
  */
 final class Race {
-    /** Side by side, the load before each measurement: a cluster that was stopped first runs its overdue timers. */
+    /**
+     * The unmeasured load before each measurement in side-by-side mode, during which a resumed cluster runs its overdue
+     * timers.
+     */
     static final Duration LEAD_IN = Duration.ofMillis(250);
 
     private record Runner(Cluster cluster, WarmUp warmUp) {}
@@ -26,12 +29,12 @@ final class Race {
     private final PrintWriter progress;
     private final Results results;
 
-    /** The contestants that live. One that fails is out for the rest of the round. */
+    /** The systems that are currently up. A system that fails is removed for the rest of the round. */
     private final Map<Contestant, Runner> runners = new EnumMap<>(Contestant.class);
 
     private boolean complete = true;
 
-    /** @param results get the samples */
+    /** Creates the benchmark, which records its samples in {@code results}. */
     Race(Plan plan, Trials trials, PrintWriter progress, Results results) {
         this.plan = plan;
         this.trials = trials;
@@ -39,7 +42,7 @@ final class Race {
         this.results = results;
     }
 
-    /** Runs all rounds, and tells whether no contestant failed. */
+    /** Runs all rounds, and returns true if no system under test failed. */
     boolean run() throws IOException, InterruptedException {
         for (int round = 0; round < plan.rounds() && !trials.isEnded(); round++) {
             for (List<Contestant> heat : plan.heats()) {
@@ -92,7 +95,7 @@ final class Race {
             call(runner, cell, LEAD_IN);
         }
         Sample sample = call(runner, cell, Duration.ofSeconds(plan.seconds()));
-        // A rate says nothing before each of the requests that were under way at first has been answered.
+        // A rate is meaningless unless at least the initial batch of requests in flight has completed.
         boolean isClosedLoop = cell.load().arrival() == Load.Arrival.IN_FLIGHT && cell.contestant() != Contestant.DISK;
         if (sample.answered() < (isClosedLoop ? cell.load().amount() : 1)) {
             throw new TrialException(
@@ -109,7 +112,7 @@ final class Race {
         return runner.cluster.call(cell.callers(), cell.request(), cell.load(), time);
     }
 
-    /** Has a contestant take a step, if it lives, while all others are stopped. */
+    /** Runs a step on one system, if it is up, while all other systems are suspended. */
     private void runAlone(Contestant contestant, Step step) throws IOException, InterruptedException {
         Runner runner = runners.get(contestant);
         if (runner == null) {
@@ -146,7 +149,7 @@ final class Race {
         }
     }
 
-    /** Once the race is ended, all that is left fails, and that is no news. */
+    /** Prints a progress line, unless the benchmark has been aborted. Failures after an abort are expected. */
     private void report(String line) {
         if (!trials.isEnded()) {
             progress.println(line);

@@ -16,7 +16,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The command {@code race}. */
+/** The {@code race} command, which benchmarks Coracle against other Raft implementations. */
 @Command(
         name = "race",
         subcommands = {
@@ -40,7 +40,7 @@ final class RaceCommand implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help message and exit.")
-    @SuppressWarnings("unused") // Picocli looks at the option itself.
+    @SuppressWarnings("unused") // Picocli handles this option itself.
     private boolean help;
 
     @Mixin
@@ -75,7 +75,7 @@ final class RaceCommand implements Callable<Integer> {
                 .registerConverter(AeronIdle.class, title -> Titles.parse(AeronIdle.class, title));
     }
 
-    /** What the options ask for. */
+    /** Returns the benchmark plan that the options describe. */
     Plan plan() {
         return options.plan();
     }

@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The options of {@code race}, their rules, and the {@link Plan} that they make. */
+/** Declares and validates the options of {@code race}, and converts them to a {@link Plan}. */
 final class RaceOptions {
     /** The help for {@code --dir}. */
     static final String DIRECTORY =
@@ -25,7 +25,10 @@ final class RaceOptions {
     private static final int MOST_RATE = 1_000_000;
     private static final int MOST_BYTES = 8_192;
 
-    /** A thousand of them are one SQL statement of MicroRaft's store, and SQLite takes a million characters. */
+    /**
+     * The maximum request size for MicroRaft's SQLite store. It puts 1,000 commands into one SQL statement, and SQLite
+     * allows a million characters.
+     */
     private static final int MOST_SQLITE_BYTES = 400;
 
     @Spec(Spec.Target.MIXEE)
@@ -153,9 +156,9 @@ final class RaceOptions {
     private @Nullable Path directory;
 
     /**
-     * What the options ask for.
+     * Returns the benchmark plan that the options describe.
      *
-     * @throws ParameterException if they break a rule
+     * @throws ParameterException if the options are invalid
      */
     Plan plan() {
         requireRanges();
@@ -289,15 +292,18 @@ final class RaceOptions {
     }
 
     /**
-     * Where the race makes its folders.
+     * Returns the directory in which the benchmark creates its working directories.
      *
-     * @throws ParameterException if it cannot
+     * @throws ParameterException if that directory is not usable
      */
     Path directory() {
         return directory(spec, directory);
     }
 
-    /** The same for the option {@code --dir} of any command. */
+    /**
+     * Validates the value of a command's {@code --dir} option, and returns it. Returns the system's temporary directory
+     * if the value is null.
+     */
     static Path directory(CommandSpec spec, @Nullable Path directory) {
         if (directory == null) {
             return Path.of(System.getProperty("java.io.tmpdir"));

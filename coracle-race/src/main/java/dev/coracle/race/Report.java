@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** The end of a race as Markdown that can be read as it stands: method, machine, table, and remarks on the contestants. */
+/**
+ * Prints the final report of a benchmark as readable Markdown: the method, the machine, the results, and notes on each
+ * system.
+ */
 public final class Report {
     private Report() {}
 
@@ -25,14 +28,14 @@ public final class Report {
         out.flush();
     }
 
-    /** Writes where the figures come from. */
+    /** Prints a description of the machine on which the benchmark ran. */
     public static void printMachine(Machine machine, PrintWriter out) {
         out.printf(
                 "%d cores, %s, %s, %s on %s.%n%n",
                 machine.cores(), machine.jvm(), machine.system(), machine.fileSystem(), machine.device());
     }
 
-    /** Writes a warning if nothing was durable. */
+    /** Prints a warning if the file system is in memory, so that no write was really durable. */
     public static void warnOfMemory(Machine machine, PrintWriter out) {
         if (machine.isInMemory()) {
             out.println();
@@ -64,12 +67,15 @@ public final class Report {
         return remarks;
     }
 
-    /** Formats figures the same everywhere. */
+    /** Formats values independently of the default locale. */
     public static String format(String format, Object... values) {
         return String.format(Locale.ROOT, format, values);
     }
 
-    /** The median, and in parentheses the least and the most, each in the format {@code figure}. */
+    /**
+     * Formats the median, followed by the minimum and maximum in parentheses. Each number uses the format
+     * {@code figure}.
+     */
     public static String text(String figure, Spread spread) {
         return format(figure + " (" + figure + " to " + figure + ")", spread.median(), spread.least(), spread.most());
     }

@@ -1,8 +1,8 @@
 package dev.coracle.race;
 
-/** What the callers ask for. */
+/** The kinds of request that the callers send. */
 public enum Request {
-    /** That a command is replicated and applied. */
+    /** A command that is replicated and applied. */
     WRITE,
     /** A linearizable read. */
     READ

@@ -48,7 +48,7 @@ final class ResultTable implements Findings {
     @Override
     public MarkdownTable table() {
         MarkdownTable table = new MarkdownTable(List.of("load", "request", "contestant", "callers"), FIGURES);
-        // The notes below the table say which cells a contestant has.
+        // Omit unsupported configurations. The notes below the table say which ones each system supports.
         for (Cell cell : plan.cells().stream().filter(Cell::exists).toList()) {
             String after = plan.warmSeconds().size() > 1 ? " after " + cell.afterSeconds() + " s" : "";
             table.add(
@@ -76,7 +76,10 @@ final class ResultTable implements Findings {
                 ratio(cell.ofCoracle(), cell));
     }
 
-    /** Empty where it says nothing: the rate of requests that arrive at random is given, and no result. */
+    /**
+     * Formats the ratio of two configurations' rates. Returns the empty string if the ratio is meaningless, as for an
+     * open-loop load, whose rate is an input.
+     */
     private String ratio(Cell dividend, Cell divisor) {
         Spread ratio = results.ratio(dividend, divisor);
         if (dividend.equals(divisor)

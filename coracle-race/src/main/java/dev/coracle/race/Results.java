@@ -7,15 +7,15 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 
-/** The samples of all turns, and what they say in the middle. */
+/** Collects the samples of all turns, and computes their medians and ratios. */
 final class Results {
     private final Map<Cell, Map<Integer, Sample>> samples = new HashMap<>();
     private final Map<Contestant, Integer> leaderChanges = new EnumMap<>(Contestant.class);
 
     /**
-     * Notes what was measured.
+     * Records one sample.
      *
-     * @param turn counted through all rounds
+     * @param turn the number of the turn, counted across all rounds
      */
     void add(Cell cell, int turn, Sample sample) {
         samples.computeIfAbsent(cell, absent -> new TreeMap<>()).put(turn, sample);
@@ -26,7 +26,7 @@ final class Results {
         return List.copyOf(byTurn(cell).values());
     }
 
-    /** The median over the turns of one figure, NaN without a sample. */
+    /** Returns the median of one metric over all turns, or NaN if there are no samples. */
     double median(Cell cell, ToDoubleFunction<Sample> figure) {
         return Spread.of(samples(cell).stream().mapToDouble(figure).toArray()).median();
     }
@@ -55,7 +55,7 @@ final class Results {
         leaderChanges.merge(contestant, changes, Integer::sum);
     }
 
-    /** How often it did in all rounds. */
+    /** Returns how often a system changed its leader under load, over all rounds. */
     int leaderChanges(Contestant contestant) {
         return leaderChanges.getOrDefault(contestant, 0);
     }

@@ -4,16 +4,17 @@ import dev.coracle.benchmarks.LatencyHistogram;
 import java.util.Locale;
 
 /**
- * What one contestant did in one measurement.
+ * The result of one measurement of one system.
  *
- * @param answered the requests that were answered
- * @param perSecond their rate
- * @param p50Millis what half of the latencies do not exceed
- * @param p99Millis what 99 of 100 do not exceed
- * @param p999Millis what 999 of 1,000 do not exceed
- * @param processorMicros the processor time for each request: all nodes, the callers, compilers and collectors
- * @param failed the requests that failed
- * @param unsent those that arrived at random and were never sent, since the contestant fell behind
+ * @param answered the number of successful requests
+ * @param perSecond the rate of successful requests
+ * @param p50Millis the median latency
+ * @param p99Millis the 99th percentile of latency
+ * @param p999Millis the 99.9th percentile of latency
+ * @param processorMicros the CPU time per request, including all nodes, the callers, JIT compilation and garbage
+ *     collection
+ * @param failed the number of failed requests
+ * @param unsent the number of open-loop requests that were never sent because the system fell behind
  */
 public record Sample(
         long answered,
@@ -27,7 +28,7 @@ public record Sample(
     private static final double NANOS_PER_MILLI = 1e6;
     private static final double NANOS_PER_MICRO = 1e3;
 
-    /** Puts together what was measured. */
+    /** Computes a sample from the raw results of a measurement. */
     static Sample of(double perSecond, LatencyHistogram latencies, long processorNanos, long failed, long unsent) {
         return new Sample(
                 latencies.count(),
@@ -40,7 +41,7 @@ public record Sample(
                 unsent);
     }
 
-    /** One line that {@link #parse} reads. */
+    /** Formats this sample as the line that {@link #parse} reads. */
     public String toLine() {
         return String.format(
                 Locale.ROOT,
@@ -55,7 +56,7 @@ public record Sample(
                 unsent);
     }
 
-    /** The sample of a line. */
+    /** Parses a sample from a line. */
     public static Sample parse(String line) {
         String[] fields = line.split(" ", -1);
         return new Sample(

@@ -7,19 +7,19 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * What all nodes and the client of one cluster know of it.
+ * The settings that all nodes and the client of one cluster share.
  *
- * @param ports of the loopback interface: {@link #PORTS_PER_NODE} for the first node, then those of the next
- * @param folder for files, on the file system that is measured
- * @param memory a folder for files that threads share as memory, and that need not last
- * @param timeouts how long nodes wait for each other
- * @param aeronIdle what idle threads do, if the nodes are Aeron's
+ * @param ports the loopback ports: {@link #PORTS_PER_NODE} for the first node, then those of the next node, and so on
+ * @param folder the directory for data files, on the file system that is measured
+ * @param memory the directory for shared-memory files, which need not be durable
+ * @param timeouts the nodes' timeout settings
+ * @param aeronIdle the idle strategy, used only by Aeron's nodes
  */
 public record Site(List<Integer> ports, Path folder, Path memory, Timeouts timeouts, AeronIdle aeronIdle) {
-    /** Where all nodes listen. */
+    /** The IP address on which all nodes listen. */
     public static final String HOST = "127.0.0.1";
 
-    /** Aeron needs so many, the others one. */
+    /** The number of ports reserved for each node. Aeron needs all of them, and the other systems need one. */
     public static final int PORTS_PER_NODE = 5;
 
     /** The first port of a node. */
@@ -27,27 +27,27 @@ public record Site(List<Integer> ports, Path folder, Path memory, Timeouts timeo
         return port(node, 0);
     }
 
-    /** One of the ports of a node, from 0 on. */
+    /** Returns a node's port with the 0-based index {@code which}. */
     public int port(int node, int which) {
         return ports.get(node * PORTS_PER_NODE + which);
     }
 
-    /** The first addresses of all nodes. */
+    /** Returns the main address of every node. */
     public List<String> addresses() {
         return IntStream.range(0, Node.COUNT).mapToObj(this::address).toList();
     }
 
-    /** The first address of a node. */
+    /** Returns a node's main address. */
     public String address(int node) {
         return address(node, 0);
     }
 
-    /** One of the addresses of a node, from 0 on. */
+    /** Returns a node's address with the 0-based index {@code which}. */
     public String address(int node, int which) {
         return HOST + ":" + port(node, which);
     }
 
-    /** The arguments of a process at this site. */
+    /** Encodes these settings as command-line arguments for a child process. */
     List<String> toArguments() {
         return List.of(
                 ports.stream().map(String::valueOf).collect(Collectors.joining(",")),
@@ -57,7 +57,7 @@ public record Site(List<Integer> ports, Path folder, Path memory, Timeouts timeo
                 aeronIdle.name());
     }
 
-    /** The site that {@link #toArguments} wrote down. */
+    /** Parses the arguments that {@link #toArguments} produced. */
     public static Site parse(List<String> arguments) {
         return new Site(
                 Arrays.stream(arguments.get(0).split(",", -1))

@@ -3,14 +3,14 @@ package dev.coracle.race;
 import java.util.Arrays;
 
 /**
- * Some values in short. All three figures are NaN if there are none.
+ * The median, minimum and maximum of some values. All three are NaN if there are no values.
  *
- * @param median the value in the middle, or the mean of the two that are
- * @param least the smallest
- * @param most the greatest
+ * @param median the middle value, or the mean of the two middle values
+ * @param least the minimum
+ * @param most the maximum
  */
 public record Spread(double median, double least, double most) {
-    /** Sums up the values. */
+    /** Computes the median, minimum and maximum of the values. */
     public static Spread of(double... values) {
         if (values.length == 0) {
             return new Spread(Double.NaN, Double.NaN, Double.NaN);

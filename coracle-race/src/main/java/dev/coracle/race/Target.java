@@ -3,13 +3,14 @@ package dev.coracle.race;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What callers hand their requests to: a {@link Node} in their own process, or a client of the cluster. A client has a public
- * constructor that takes a {@link Site}. One thread calls, and only where its {@link Contestant} has such callers.
+ * The object to which callers send requests: a {@link Node} in their own process, or a client of the cluster. A client
+ * must have a public constructor that takes a {@link Site}. A target is called by one thread, and only in ways that its
+ * {@link Contestant} supports.
  */
 public interface Target {
     /**
-     * Hands over a command. The future ends when a majority has the command on disk and it is applied, and fails if that is
-     * not certain.
+     * Proposes a command. The future completes when a majority has the command on disk and it has been applied, and
+     * fails if that is not certain.
      */
     default CompletableFuture<?> propose(byte[] command) {
         throw new UnsupportedOperationException(getClass().getSimpleName() + " takes no commands");

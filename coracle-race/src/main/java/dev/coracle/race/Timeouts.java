@@ -2,18 +2,24 @@ package dev.coracle.race;
 
 import java.time.Duration;
 
-/** How long the nodes of a cluster wait for each other. */
+/** The timeout settings of a cluster's nodes. */
 public enum Timeouts {
-    /** As the implementation has it by default. */
+    /** The implementation's default timeouts. */
     USUAL,
-    /** The leader is killed, and every implementation has the election timeout {@link #ELECTION}. */
+    /** The same election timeout, {@link #ELECTION}, for every implementation. Used when the leader is killed. */
     EQUAL,
-    /** All processes are stopped between their turns. Those that would lose their leader over it wait for {@link #PAUSE}. */
+    /**
+     * Timeouts for processes that are suspended between measurements. Implementations that would lose their leader use
+     * {@link #PAUSE}.
+     */
     LONG;
 
-    /** How long a follower waits for its leader, at least. */
+    /** The minimum time that a follower waits for its leader before it starts an election. */
     public static final Duration ELECTION = Duration.ofSeconds(1);
 
-    /** How long a cluster may be stopped. SOFAJRaft takes little more: it multiplies the milliseconds by 90 in an int. */
+    /**
+     * The longest time that a cluster may be suspended. SOFAJRaft allows little more, because it multiplies the
+     * milliseconds by 90 in an int.
+     */
     public static final Duration PAUSE = Duration.ofHours(6);
 }

@@ -5,7 +5,10 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import picocli.CommandLine.TypeConversionException;
 
-/** The names that constants have in options and tables: {@code microraft-file} for {@code MICRORAFT_FILE}. */
+/**
+ * Converts between enum constants and their names in options and tables, such as {@code microraft-file} for
+ * {@code MICRORAFT_FILE}.
+ */
 final class Titles {
     private Titles() {}
 

@@ -22,11 +22,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A process of one contestant in one round: all of its nodes, one or none, and callers that work on an {@link Order}. It uses
- * the JDK alone, since it meets the libraries of every contestant. Nothing in it stops in order: the race kills it.
+ * The main class of a child process of one system under test. The process runs all nodes, one or none, and executes
+ * each {@link Order} that it receives. This class uses only the JDK, because it runs with the libraries of every
+ * system. There is no orderly shutdown: the benchmark kills the process.
  */
 public final class Trial {
-    /** What an answer begins with, among whatever else the libraries print. The first one says that the nodes run. */
+    /**
+     * The prefix that distinguishes responses from other output of the libraries. The first response signals that the
+     * nodes are running.
+     */
     static final String ANSWER = "race-answer: ";
 
     private static final int FAILED = 1;
@@ -45,9 +49,10 @@ public final class Trial {
     }
 
     /**
-     * Starts the nodes and carries out orders.
+     * Starts the nodes, and executes the commands from standard input.
      *
-     * @param arguments the contestant; the numbers of the nodes that this process has; the size of a request; and the site
+     * @param arguments the system under test, the numbers of this process's nodes, the request size, and the cluster's
+     *     settings
      */
     public static void main(String[] arguments) throws IOException, InterruptedException, ReflectiveOperationException {
         Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> fail(failure));
@@ -73,7 +78,10 @@ public final class Trial {
         Runtime.getRuntime().halt(FAILED);
     }
 
-    /** The race holds the other end of the standard input as long as it lives, so this process ends with it. */
+    /**
+     * Starts reading commands from standard input into a queue. This process exits when that input is closed, and
+     * therefore when the benchmark exits.
+     */
     public static BlockingQueue<String> readOrders() {
         BlockingQueue<String> orders = new LinkedBlockingQueue<>();
         Daemon.start("race-orders", () -> {
@@ -88,13 +96,13 @@ public final class Trial {
         return orders;
     }
 
-    /** In one write and on a line of its own, whatever another thread is printing. */
+    /** Prints a response on its own line in a single write, so that other threads' output cannot corrupt it. */
     public static void answer(String text) {
         System.out.print("\n" + ANSWER + text + "\n");
         System.out.flush();
     }
 
-    /** Starts nodes, at the same time, as some wait for others. */
+    /** Starts the given nodes concurrently, because some wait for the others. */
     private void start(List<Integer> numbers) throws ReflectiveOperationException, IOException, InterruptedException {
         Constructor<? extends Node> constructor =
                 Class.forName(contestant.nodeClass()).asSubclass(Node.class).getConstructor(Place.class);

@@ -1,6 +1,6 @@
 package dev.coracle.race;
 
-/** A trial that gave no samples; the message says whose and why. */
+/** Signals that a system under test failed to produce a measurement. The message names the system and the reason. */
 public final class TrialException extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -12,7 +12,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The race's end of the pipes to a {@link Trial}: orders go in, and answers come out among whatever else it prints. */
+/**
+ * The benchmark's handle for a {@link Trial} child process. It sends commands, and extracts the responses from the
+ * process's output.
+ */
 public final class TrialProcess {
     private static final int LAST_LINES = 12;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -22,10 +25,10 @@ public final class TrialProcess {
     private final BlockingQueue<String> answers = new LinkedBlockingQueue<>();
     private final CountDownLatch outputEnded = new CountDownLatch(1);
 
-    /** Guarded by itself. */
+    /** The last lines of the process's output, kept for error messages. Guarded by its own monitor. */
     private final Queue<String> lastLines = new ArrayDeque<>();
 
-    /** @param process has its errors in its standard output */
+    /** Wraps a process whose standard error is redirected to its standard output. */
     TrialProcess(Process process) {
         this.process = process;
         Daemon.start("race-output", this::readOutput);
@@ -41,7 +44,7 @@ public final class TrialProcess {
                 }
             }
         } catch (IOException e) {
-            // Ending a process closes its pipes.
+            // Expected when the process is killed, which closes its pipes.
         } finally {
             outputEnded.countDown();
         }
@@ -61,24 +64,24 @@ public final class TrialProcess {
         return process;
     }
 
-    /** Sends an order. */
+    /** Sends a command without waiting for its response. */
     public void tell(String order) {
         try {
             Writer input = process.outputWriter();
             input.write(order + "\n");
             input.flush();
         } catch (IOException e) {
-            // The process has ended, which the wait for its answer reports.
+            // The process has exited. The caller finds out when it waits for the response.
         }
     }
 
-    /** The next answer, null if none comes within so long. */
+    /** Returns the next response, or null if none arrives within {@code millis} milliseconds. */
     @Nullable
     public String poll(long millis) throws InterruptedException {
         return answers.poll(millis, TimeUnit.MILLISECONDS);
     }
 
-    /** Sends an order whose work takes {@code time}, and waits for its answer. */
+    /** Sends a command that is expected to take {@code time}, and waits for its response. */
     public String ask(String order, Duration time) throws InterruptedException, TrialException {
         tell(order);
         long deadlineNanos = System.nanoTime() + time.plus(PATIENCE).toNanos();
@@ -94,7 +97,7 @@ public final class TrialProcess {
         throw new TrialException("a process did not answer in " + PATIENCE.toSeconds() + " s");
     }
 
-    /** The status and the last words of a process that has ended, as the end of a sentence. */
+    /** Describes the exit status and the last output of a process that has exited, as the end of a sentence. */
     public String failure() throws InterruptedException {
         String status = "failed with status " + process.waitFor();
         outputEnded.await();

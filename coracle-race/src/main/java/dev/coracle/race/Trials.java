@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The owner of a race's processes and folders. When it is closed, or this process is told to end, the processes that run are
- * ended and the folders deleted.
+ * Owns a benchmark's child processes and directories. It kills the processes and deletes the directories when it is
+ * closed, or when the JVM shuts down.
  */
 public final class Trials implements AutoCloseable {
     private static final String PREFIX = "coracle-race-";
@@ -21,7 +21,7 @@ public final class Trials implements AutoCloseable {
     private final List<Path> folders = new ArrayList<>();
     private boolean ended;
 
-    /** @param parent where folders are made, on the file system that is measured */
+    /** Creates an owner that puts its directories in {@code parent}, which is on the file system to be measured. */
     public Trials(Path parent) {
         this.parent = parent;
         Runtime.getRuntime().addShutdownHook(atExit);
@@ -79,7 +79,7 @@ public final class Trials implements AutoCloseable {
         }
     }
 
-    /** Tells whether no trial can run any more. */
+    /** Checks whether the benchmark has been closed or aborted, so that no more processes can start. */
     synchronized boolean isEnded() {
         return ended;
     }
@@ -95,7 +95,7 @@ public final class Trials implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException e) {
-            // The process is ending, and the hook finds nothing left to do.
+            // The JVM is already shutting down, so the hook cannot be removed. It has nothing left to do.
         }
     }
 }

@@ -37,13 +37,13 @@ public final class TurnOptions {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help message and exit.")
-    @SuppressWarnings("unused") // Picocli looks at the option itself.
+    @SuppressWarnings("unused") // Picocli handles this option itself.
     private boolean help;
 
     /** Picocli sets the options. */
     TurnOptions() {}
 
-    /** Checks the options, and gives the folder for the servers' files. */
+    /** Validates the options, and returns the directory for the servers' files. */
     public Path check(CommandSpec spec) {
         if (turns < 1 || seconds < 1 || warmSeconds < 1) {
             throw new CommandLine.ParameterException(
@@ -64,7 +64,7 @@ public final class TurnOptions {
         return Duration.ofSeconds(warmSeconds);
     }
 
-    /** The method in a sentence. */
+    /** Describes the measurement method in one sentence. */
     public String text() {
         return Report.format(
                 "%d s to warm up; the median of %d turns of %d s, with the least and the most.",

@@ -4,14 +4,15 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The load that has the code of a contestant compiled, which takes the JVM seconds: a number of requests that is the same for
- * all, however fast they are, and more until the time is up. The ways in which it will be called take turns, a second each.
+ * Warms up a system under test, so that the JIT compiler has compiled its code. Every system gets the same minimum
+ * number of requests, and then more until the warm-up time is over. The ways of calling the system alternate every
+ * second.
  */
 final class WarmUp {
     private static final Load LOAD = Load.inFlight(256);
     private static final Duration SLICE = Duration.ofSeconds(1);
 
-    /** A rate that even an fdatasync for each command allows. */
+    /** The lowest expected request rate, which even a system that syncs each command separately can reach. */
     private static final int LEAST_PER_SECOND = 200;
 
     private record Way(Callers callers, Request request) {}
@@ -22,14 +23,14 @@ final class WarmUp {
     private long answered;
     private int slices;
 
-    /** Makes a load, as {@link Cluster#call}. */
+    /** Runs a load, like {@link Cluster#call}. */
     interface Calls {
-        /** Has callers make a load for so long. */
+        /** Runs a load for the given time, and returns the measurement. */
         Sample call(Callers callers, Request request, Load load, Duration time)
                 throws InterruptedException, TrialException;
     }
 
-    /** @param cells what will be measured, all of one contestant */
+    /** Creates a warm-up for the given configurations, which must all belong to one system. */
     WarmUp(List<Cell> cells) {
         contestant = cells.get(0).contestant();
         ways = cells.stream()
@@ -38,12 +39,15 @@ final class WarmUp {
                 .toList();
     }
 
-    /** Notes other load that the contestant has had, which warms it too. */
+    /** Records the duration of another load on the system, which also counts as warm-up. */
     void add(Duration time) {
         loaded = loaded.plus(time);
     }
 
-    /** Goes on until the contestant has had so many requests, and so many seconds of load, since its start. */
+    /**
+     * Runs the warm-up load until the system has had at least {@code requests} requests and {@code seconds} seconds of
+     * load since it started.
+     */
     void run(Calls calls, int requests, int seconds) throws InterruptedException, TrialException {
         if (contestant == Contestant.DISK) {
             return;

@@ -1,8 +1,10 @@
 /**
- * The command {@code race}: the same load on Coracle and on other implementations of Raft, each in processes of its own.
+ * The {@code race} command, a benchmark that runs the same load against Coracle and other Raft implementations, each in
+ * its own processes.
  *
- * <p>{@code RaceOptions} makes a {@code Plan}. {@code Race} or {@code FailoverRace} follows it and gives orders to a {@code
- * Cluster} for each contestant, whose processes each run a {@code Trial}. {@code Report} prints what they found.
+ * <p>{@code RaceOptions} creates a {@code Plan}. {@code Race} or {@code FailoverRace} executes the plan by sending
+ * commands to one {@code Cluster} per implementation, whose processes each run a {@code Trial}. {@code Report} prints
+ * the results.
  */
 @NullMarked
 package dev.coracle.race;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class Member {
     /** The expected state of a member's process. */
     enum State {
-        /** To run; if it ends, it is wrong. */
+        /** The process must keep running. An exit fails the test. */
         RUNNING,
         /** The process may exit at any time. */
         MAY_END,

@@ -20,8 +20,9 @@ import org.agrona.ExpandableArrayBuffer;
 import org.agrona.concurrent.IdleStrategy;
 
 /**
- * Aeron's client, with a media driver of its own. As Aeron is meant to be used, the caller's thread polls for answers: it does
- * so while it waits for a future, and no future ends otherwise. A thread in between would take Aeron's time on a small machine.
+ * Aeron's client, with its own media driver. As Aeron intends, the caller's thread polls for responses. It does so
+ * while it waits for a future, and futures complete only then. A separate polling thread would take CPU time from Aeron
+ * on a small machine.
  */
 public final class AeronClient implements Target {
     private static final long CONNECT_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -31,7 +32,7 @@ public final class AeronClient implements Target {
     private final IdleStrategy idle;
     private final ExpandableArrayBuffer message = new ExpandableArrayBuffer();
 
-    /** In the order of their numbers, in which the answers come too. */
+    /** The pending requests in order of their numbers, which is also the order of their responses. */
     private final Queue<Answer> open = new ArrayDeque<>();
 
     private long nextNumber;
@@ -52,7 +53,7 @@ public final class AeronClient implements Target {
                 .messageTimeoutNs(CONNECT_NANOS));
     }
 
-    /** The number of a command takes the place of its first eight bytes. */
+    /** Proposes a command, with its first eight bytes replaced by a request number. */
     @Override
     public CompletableFuture<?> propose(byte[] command) {
         Answer answer = new Answer(nextNumber++);
@@ -66,7 +67,9 @@ public final class AeronClient implements Target {
         return answer;
     }
 
-    /** The leader is behind, or dead: the poll also learns of a new one. */
+    /**
+     * Retries sending a message while the leader is overloaded or dead. Polling in between also discovers a new leader.
+     */
     private boolean offerAgain(int length) {
         long begin = System.nanoTime();
         while (System.nanoTime() - begin < REQUEST_NANOS) {
@@ -91,7 +94,7 @@ public final class AeronClient implements Target {
         }
     }
 
-    /** A future that polls while somebody waits for it. */
+    /** A future that polls Aeron for responses while a thread waits for it. */
     private final class Answer extends CompletableFuture<Boolean> {
         private final long number;
 
@@ -114,7 +117,7 @@ public final class AeronClient implements Target {
             return super.get(0, unit);
         }
 
-        /** Tells whether the answer came within so long. */
+        /** Polls for at most {@code nanos} nanoseconds, and returns whether the response has arrived. */
         private boolean poll(long nanos) {
             if (isDone()) {
                 return true;

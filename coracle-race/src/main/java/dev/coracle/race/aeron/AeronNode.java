@@ -13,14 +13,20 @@ import java.io.File;
 import java.util.StringJoiner;
 
 /**
- * Aeron Cluster with the fewest threads that it runs on by itself: media driver, archive, consensus module and service. It
- * takes commands only from an {@link AeronClient}.
+ * An Aeron Cluster node with the minimum number of threads: media driver, archive, consensus module and service. It
+ * accepts commands only from an {@link AeronClient}.
  */
 public final class AeronNode implements Node {
-    /** The archive syncs the data of each write before it counts as recorded; by default it syncs nothing. */
+    /**
+     * The sync level at which the archive syncs each write's data before it counts as recorded. By default it never
+     * syncs.
+     */
     private static final int SYNC_DATA = 1;
 
-    /** Which of a node's addresses is the archive's. Before it are those for clients, consensus, log and catch-up. */
+    /**
+     * The index of the archive's address among a node's addresses. The earlier ones are for clients, consensus, the log
+     * and catch-up.
+     */
     private static final int ARCHIVE_ADDRESS = 4;
 
     private static final String ANY_PORT = "aeron:udp?endpoint=" + Site.HOST + ":0";
@@ -65,7 +71,7 @@ public final class AeronNode implements Node {
                 .fileSyncLevel(SYNC_DATA);
     }
 
-    /** For each node its number and its addresses. */
+    /** Returns Aeron's member list, with each node's number and addresses. */
     private static String members(Site site) {
         StringJoiner members = new StringJoiner("|");
         for (int node = 0; node < COUNT; node++) {

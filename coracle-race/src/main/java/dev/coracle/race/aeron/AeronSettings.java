@@ -13,17 +13,17 @@ import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.SleepingIdleStrategy;
 import org.agrona.concurrent.YieldingIdleStrategy;
 
-/** What Aeron's nodes and its client have in common. */
+/** The settings that Aeron's nodes and its client share. */
 final class AeronSettings {
-    /** From the client to the leader. */
+    /** The channel from the client to the leader. */
     static final String INGRESS_CHANNEL = "aeron:udp?term-length=1m";
 
-    /** A datagram on loopback may be larger than the default, which is made for Ethernet. */
+    /** The MTU. Loopback allows larger datagrams than Aeron's default, which is meant for Ethernet. */
     private static final int MTU_BYTES = 8_192;
 
     private static final long SLEEP_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
-    /** The timeouts after which one part of Aeron gives another up. */
+    /** The properties for the timeouts after which one Aeron component considers another dead. */
     private static final List<String> LIVENESS = List.of(
             "aeron.client.liveness.timeout",
             "aeron.image.liveness.timeout",
@@ -32,7 +32,7 @@ final class AeronSettings {
             "aeron.archive.connect.timeout",
             "aeron.cluster.leader.heartbeat.timeout");
 
-    /** Those that Aeron requires to be longer than one of the above. */
+    /** The properties for the timeouts that Aeron requires to be longer than the liveness timeouts. */
     private static final List<String> BEYOND_LIVENESS =
             List.of("aeron.publication.unblock.timeout", "aeron.cluster.startup.canvass.timeout");
 
@@ -43,7 +43,8 @@ final class AeronSettings {
         // The client sends no keepalives between measurements.
         set("aeron.cluster.session.timeout", Timeouts.PAUSE.toNanos());
         if (site.timeouts() == Timeouts.EQUAL) {
-            // The first is how long a follower waits for its leader, 10 s by default; the second limits a ballot.
+            // The first timeout is how long a follower waits for its leader (10 s by default). The second limits an
+            // election.
             set("aeron.cluster.leader.heartbeat.timeout", Timeouts.ELECTION.toNanos());
             set("aeron.cluster.election.timeout", Timeouts.ELECTION.toNanos());
         } else if (site.timeouts() == Timeouts.LONG) {
@@ -57,13 +58,16 @@ final class AeronSettings {
         System.setProperty(property, String.valueOf(value));
     }
 
-    /** A media driver with one thread, and its buffers in a folder of this name in memory. */
+    /**
+     * Returns the settings for a single-threaded media driver, whose buffers are in the in-memory directory
+     * {@code name}.
+     */
     static MediaDriver.Context driver(Site site, String name) {
         return new MediaDriver.Context()
                 .aeronDirectoryName(site.memory().resolve(name).toString())
                 .threadingMode(ThreadingMode.SHARED)
                 .sharedIdleStrategy(idleStrategy(site))
-                // As in Aeron's sample of a cluster: the log is sent no faster than the slowest follower takes it.
+                // As in Aeron's cluster sample, send the log no faster than the slowest follower can receive it.
                 .multicastFlowControlSupplier(new MinMulticastFlowControlSupplier())
                 .mtuLength(MTU_BYTES);
     }

@@ -13,13 +13,13 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.IdleStrategy;
 import org.jspecify.annotations.Nullable;
 
-/** A state machine that counts its commands, and answers each with the number at its beginning. */
+/** A state machine that counts its commands, and responds to each with the request number from its first bytes. */
 final class CountingService implements ClusteredService {
     private @Nullable IdleStrategy idle;
     private volatile boolean leading;
     private long count;
 
-    /** Tells any thread whether this node leads. */
+    /** Checks whether this node is the leader. Thread-safe. */
     boolean isLeading() {
         return leading;
     }

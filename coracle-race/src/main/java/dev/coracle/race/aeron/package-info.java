@@ -1,4 +1,4 @@
-/** Aeron Cluster in the race. */
+/** The adapter that runs Aeron Cluster in the benchmark. */
 @NullMarked
 package dev.coracle.race.aeron;
 

@@ -15,21 +15,24 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 
-/** A counter whose commands have the effect that their first byte names. The next eight bytes are its argument. */
+/**
+ * A counter state machine for benchmarking effects. A command's first byte selects the effect, and the next eight bytes
+ * are its argument.
+ */
 final class Actor implements ActiveStateMachine<byte[], Long> {
     static final byte PLAIN = 0;
     static final byte EMIT = 1;
 
-    /** Sends a message to the shard of the argument. */
+    /** The command type that sends a message to the shard selected by the argument. */
     static final byte SEND = 2;
 
-    /** Schedules a timer in so many milliseconds. */
+    /** The command type that schedules a timer. The argument is the delay in milliseconds. */
     static final byte SCHEDULE = 3;
 
-    /** Schedules so many timers that never fire. */
+    /** The command type that schedules timers that never fire. The argument is their number. */
     static final byte FILL = 4;
 
-    /** A message, or a timer with its time. */
+    /** The command type of a delivered message or a fired timer. For a timer, the argument is its due time. */
     private static final byte ARRIVAL = 5;
 
     static final Topic<byte[]> TOPIC = Topic.of("race", Codec.bytes());
@@ -39,14 +42,18 @@ final class Actor implements ActiveStateMachine<byte[], Long> {
     private static final Recipient<byte[]> OTHERS =
             type(group -> new Actor(new AtomicLong(), argument -> {})).recipient(SHARDS);
 
-    /** The arrivals that any replica of this group has applied. */
+    /** The highest number of messages and timers that any replica of this group has applied. */
     private final AtomicLong arrivalsAnywhere;
 
     private final LongConsumer onArrival;
     private long count;
     private long arrivals;
 
-    /** @param onArrival gets the argument of each message and timer, from the replica that applies it first */
+    /**
+     * Creates the state machine of one replica.
+     *
+     * @param onArrival receives the argument of each message and timer, from the replica that applies it first
+     */
     Actor(AtomicLong arrivalsAnywhere, LongConsumer onArrival) {
         this.arrivalsAnywhere = arrivalsAnywhere;
         this.onArrival = onArrival;

@@ -37,7 +37,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs durable members or hosts in this process, and lets two loads take turns on them. */
+/**
+ * The effects benchmark. It runs durable members or hosts in this process, and alternates between two loads to compare
+ * them.
+ */
 final class EffectsRace implements AutoCloseable {
     private static final int IN_FLIGHT = 1024;
     private static final int SHARDS = 16;
@@ -45,12 +48,16 @@ final class EffectsRace implements AutoCloseable {
     private static final byte[] PLAIN = Actor.command(Actor.PLAIN, 0);
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-    /** Begins a request; the number differs from call to call. */
+    /** Sends one request. Each call gets a different number. */
     private interface Request {
         CompletableFuture<?> send(long number);
     }
 
-    /** @param awaitsArrival whether a request is done only when its message or timer is applied */
+    /**
+     * One of the two loads that are compared.
+     *
+     * @param awaitsArrival whether a request counts as complete only when its message or timer has been applied
+     */
     private record Load(Request request, boolean awaitsArrival) {}
 
     /** The rates of two loads, and the ratio of the second to the first. */
@@ -119,7 +126,10 @@ final class EffectsRace implements AutoCloseable {
                         true));
     }
 
-    /** Schedules and fires timers beside few and beside many pending ones. Single members keep the heap small. */
+    /**
+     * Compares scheduling and firing timers with few and with many other timers pending. Uses one-member clusters to
+     * save heap.
+     */
     Comparison pending(int few, int many) throws IOException, InterruptedException, StartException, StorageException {
         byte[] schedule = Actor.command(Actor.SCHEDULE, 0);
         RaftClient<byte[], Long> small = fill(startMembers("few", 1), few);
@@ -128,7 +138,7 @@ final class EffectsRace implements AutoCloseable {
                 new Load(number -> small.propose(schedule), true), new Load(number -> large.propose(schedule), true));
     }
 
-    /** The milliseconds within which 99 of 100 timers fire on an idle cluster. */
+    /** Returns the 99th percentile of how late timers fire on an idle cluster, in milliseconds. */
     long lateness(int pending) throws IOException, InterruptedException, StartException, StorageException {
         RaftClient<byte[], Long> client = fill(startMembers("lateness", 3), pending);
         int count = 1_000;

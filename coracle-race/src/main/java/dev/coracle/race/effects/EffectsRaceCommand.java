@@ -18,20 +18,20 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code coracle race effects}. */
+/** The {@code race effects} command, which measures the cost of events, idempotency keys, messages and timers. */
 @Command(
         name = "effects",
         description = "Measures what effects and keys cost, on durable members and hosts in one process.")
 public final class EffectsRaceCommand implements Callable<Integer> {
-    /** What can be measured. */
+    /** The measurements that this command offers. */
     public enum Part {
-        /** A command that emits an event to a publisher that does nothing, beside a plain one. */
+        /** Compares a command that emits an event to a no-op publisher with a plain command. */
         EVENTS,
-        /** A command with a key, beside one in a session. */
+        /** Compares a command that has an idempotency key with a command in a client session. */
         KEYS,
-        /** A command whose message is applied on another of 16 shards, beside a plain one. */
+        /** Compares a command that sends a message to another of 16 shards with a plain command. */
         TRANSFERS,
-        /** Scheduling and firing with a million pending timers, beside a thousand. */
+        /** Compares scheduling and firing timers with a million and with a thousand timers pending. */
         PENDING,
         /** How late timers fire while 100,000 are pending. */
         LATENESS

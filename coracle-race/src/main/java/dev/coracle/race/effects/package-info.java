@@ -1,4 +1,4 @@
-/** What events, keys, messages and timers cost beside plain commands. */
+/** Benchmarks of the cost of events, idempotency keys, messages and timers, compared with plain commands. */
 @NullMarked
 package dev.coracle.race.effects;
 

@@ -9,7 +9,7 @@ import dev.coracle.entities.Table;
 import java.time.Duration;
 import java.time.Instant;
 
-/** The entity of the race. Each deposit gives the new balance. */
+/** The entity that the benchmark uses: a bank account whose deposit commands return the new balance. */
 record Account(long cents, long bookings) {
     static final Table<Long, Booking> BOOKINGS = Table.of("bookings", Long.class, Booking.class);
     static final Topic<Booking> BOOKED = Topic.of("booked", Codec.records(Booking.class));

@@ -15,15 +15,17 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 
-/** A process of {@code race entities}: one host or all three. It answers each order with a number. */
+/**
+ * A child process of {@code race entities} that runs one host or all three. It responds to each command with a number.
+ */
 final class AccountHost {
     static final int SHARDS = 4;
 
-    /** An order. */
+    /** The metrics that the benchmark can request from this process. */
     enum Figure {
-        /** The bytes on the heap after a collection. */
+        /** The heap usage in bytes after a garbage collection. */
         HEAP,
-        /** The events that its publishers have got. */
+        /** The number of events that this process's publishers have received. */
         EVENTS
     }
 
@@ -40,7 +42,7 @@ final class AccountHost {
         Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> Trial.fail(failure));
         BlockingQueue<String> orders = Trial.readOrders();
         Site site = Site.parse(Arrays.asList(arguments).subList(1, arguments.length));
-        // All at once, since a first start waits for a majority.
+        // Start the hosts concurrently, because a first start waits for a majority.
         List<CompletableFuture<RaftHost>> starts = Arrays.stream(arguments[0].split(",", -1))
                 .map(number -> CompletableFuture.supplyAsync(
                         () -> start(Integer.parseInt(number), site),

@@ -33,7 +33,11 @@ final class AccountHosts implements AutoCloseable {
     private final HostClient client;
     private @Nullable Pause pause;
 
-    /** @param apart whether each host has a process of its own */
+    /**
+     * Starts three hosts, and connects a client to them.
+     *
+     * @param apart whether each host runs in its own process
+     */
     AccountHosts(Trials trials, boolean apart) throws IOException, InterruptedException, TrialException {
         this.trials = trials;
         site = trials.newSite(Timeouts.USUAL, AeronIdle.YIELD);
@@ -45,7 +49,7 @@ final class AccountHosts implements AutoCloseable {
                             List.of(numbers),
                             site)));
         }
-        // A process answers once its shards have leaders.
+        // Wait for the hosts: a process responds only once its shards have leaders.
         awaitEvents(0);
         client = HostClient.builder()
                 .addresses(site.addresses())
@@ -55,7 +59,10 @@ final class AccountHosts implements AutoCloseable {
         plain = client.shards(PlainAccounts.SHARDS, PlainAccounts.TYPE);
     }
 
-    /** Stops the hosts between a side's turns, so that their compactions and compilers take no time from its opponent. */
+    /**
+     * Wraps a load so that these hosts are suspended while it is not being measured. Their compactions and JIT
+     * compilers then cannot slow down the other load.
+     */
     Side pausedBetween(Side side) {
         return time -> {
             resume();
@@ -72,7 +79,7 @@ final class AccountHosts implements AutoCloseable {
         }
     }
 
-    /** The sum over the processes. */
+    /** Requests a metric from every host process, and returns the sum. */
     long ask(AccountHost.Figure figure) throws IOException, InterruptedException, TrialException {
         resume();
         long sum = 0;
@@ -92,7 +99,10 @@ final class AccountHosts implements AutoCloseable {
         }
     }
 
-    /** Throws if a process has ended before, since the other two may have hidden that. */
+    /**
+     * Shuts down the hosts. Throws if a process had already exited, because the other two hosts may have masked that
+     * failure.
+     */
     @Override
     public void close() throws IOException, TrialException {
         try {

@@ -6,11 +6,16 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Checks deposits of one cent: those to one account must be answered with 1, 2, 3 and so on, in any order. Thread-safe. */
+/**
+ * Checks the results of one-cent deposits. The deposits to each account must return the balances 1, 2, 3 and so on, in
+ * any order. Thread-safe.
+ */
 final class Balances {
     private final AtomicIntegerArray cents;
 
-    /** The sum of all answers less that of the right ones. Invariant: 0 while nothing is in flight. */
+    /**
+     * The sum of the returned balances minus the sum of the expected ones. It must be 0 when no deposit is in flight.
+     */
     private final LongAdder difference = new LongAdder();
 
     Balances(int accounts) {
@@ -21,14 +26,17 @@ final class Balances {
         return "account-" + account;
     }
 
-    /** As random as {@link UUID#randomUUID}, for an index, but cheaper for the callers. */
+    /**
+     * Returns a random idempotency key. It spreads over an index like {@link UUID#randomUUID}, but is cheaper to
+     * generate.
+     */
     static UUID newRequestKey() {
         return new UUID(
                 ThreadLocalRandom.current().nextLong(),
                 ThreadLocalRandom.current().nextLong());
     }
 
-    /** Notes a deposit to any of the first accounts, and gives the key of that one. */
+    /** Picks one of the first {@code accounts} accounts at random, records a deposit to it, and returns its key. */
     String choose(int accounts) {
         int account = ThreadLocalRandom.current().nextInt(accounts);
         difference.add(-cents.incrementAndGet(account));

@@ -20,12 +20,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The parts of {@code race entities}. Each starts its own servers, and prints a line for each comparison. */
+/** The measurements of {@code race entities}. Each starts its own servers, and prints one line per comparison. */
 final class EntitiesRace {
     private static final int FEW_IN_FLIGHT = 64;
     private static final int MANY_IN_FLIGHT = 1024;
 
-    /** A turn alternates between the sides in slices of this length, since a machine's speed changes within seconds. */
+    /**
+     * How long each load runs before the benchmark switches to the next. It is short because a machine's speed varies
+     * within seconds.
+     */
     private static final Duration SLICE = Duration.ofMillis(500);
 
     private final Trials trials;
@@ -42,7 +45,11 @@ final class EntitiesRace {
         this.out = out;
     }
 
-    /** @param postgres the folder with its programs; null to leave it out */
+    /**
+     * Compares deposits to entities with a hand-written state machine and with PostgreSQL.
+     *
+     * @param postgres the directory of PostgreSQL's executables, or null to skip PostgreSQL
+     */
     void deposits(@Nullable Path postgres) throws IOException, InterruptedException, SQLException, TrialException {
         try (AccountHosts hosts = new AccountHosts(trials, apart)) {
             Ledger entities = new Ledger(accounts, call(hosts, new Account.Open(false)));
@@ -75,12 +82,12 @@ final class EntitiesRace {
             List<Side> sides = List.of(
                     small.pausedBetween(ofFew.deposits(few, MANY_IN_FLIGHT, call(small, new Account.Deposit(1)))),
                     large.pausedBetween(ofMany.deposits(many, MANY_IN_FLIGHT, call(large, new Account.Deposit(1)))));
-            // The large cluster has compiled most of its code while it was filled.
+            // Warm up mostly the small cluster. Filling the large one has already compiled most of its code.
             warmUp(List.of(sides.get(0), sides.get(0), sides.get(0), sides.get(1)));
             double[][] rates = measure(sides);
             print("deposits a second", name(few), rates[0], name(many), rates[1]);
             print("live heap of all hosts in KiB", name(few), heap(small), name(many), heap(large));
-            // Last, and without warming up, since it adds keys to both sides.
+            // Measure this last and without a warm-up, because it adds idempotency keys to both clusters.
             rates = measure(List.of(
                     small.pausedBetween(
                             ofFew.deposits(few, MANY_IN_FLIGHT, callOnce(small, new Account.DepositAndPostpone(1)))),
@@ -101,7 +108,7 @@ final class EntitiesRace {
                     booked.increment();
                     return book.apply(key);
                 }));
-                // Of PostgreSQL, only the driver has code to compile.
+                // Warm up mostly the entities. For PostgreSQL, only the JDBC driver needs JIT compilation.
                 warmUp(List.of(entities, entities, entities, postgres));
                 double[][] rates = measure(List.of(postgres, entities));
                 hosts.awaitEvents(booked.sum());
@@ -141,7 +148,7 @@ final class EntitiesRace {
         }
     }
 
-    /** The rates by side and turn. */
+    /** Measures the loads alternately, and returns their rates, indexed by load and then by turn. */
     private double[][] measure(List<Side> sides) throws IOException, InterruptedException, TrialException {
         double[][] rates = new double[sides.size()][options.turns()];
         int slices = (int) options.turn().dividedBy(SLICE);

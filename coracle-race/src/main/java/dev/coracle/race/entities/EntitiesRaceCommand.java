@@ -24,14 +24,14 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code coracle race entities}. */
+/** The {@code race entities} command, which compares entities with a hand-written state machine and PostgreSQL. */
 @Command(
         name = "entities",
         description = "Measures entities on three durable hosts, beside a hand-written state machine and PostgreSQL.")
 public final class EntitiesRaceCommand implements Callable<Integer> {
     private static final int MAX_ACCOUNTS = 1_000_000;
 
-    /** What can be measured. */
+    /** The measurements that this command offers. */
     public enum Part {
         DEPOSITS,
         SCALE

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Accounts on hosts, whether entities or not, and the callers that deposit to them. */
+/** A set of accounts on the hosts, implemented with or without entities, and the load that deposits to them. */
 final class Ledger {
     private static final int OPENING_IN_FLIGHT = 4096;
 
@@ -29,7 +29,7 @@ final class Ledger {
         inFlight.forEach(CompletableFuture::join);
     }
 
-    /** Deposits of one cent, each to any of the first {@code accounts}. */
+    /** Returns a load of one-cent deposits, each to a random one of the first {@code accounts} accounts. */
     Side deposits(int accounts, int inFlight, Function<String, CompletableFuture<Long>> deposit) {
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         Meter meter = new Meter(() -> deposit.apply(balances.choose(accounts)).whenComplete((balance, thrown) -> {

@@ -8,7 +8,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.rocksdb.Options;
 
-/** Balances in a hand-written machine that does the least: one get and one put, of bytes that need no codec. */
+/**
+ * A minimal hand-written state machine for account balances. Each deposit is one RocksDB get and one put, without a
+ * codec.
+ */
 final class PlainAccounts extends RocksDbStateMachine<byte[], Long> {
     static final String SHARDS = "plain";
     static final GroupType<byte[], Long, PlainAccounts> TYPE = GroupType.of(
@@ -23,7 +26,7 @@ final class PlainAccounts extends RocksDbStateMachine<byte[], Long> {
                 .array();
     }
 
-    /** The options of a shard of entities. */
+    /** Applies the same RocksDB options that a shard of entities uses. */
     @Override
     protected void configure(Options options) {
         options.setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.005);

@@ -14,9 +14,15 @@ import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What {@link Account.Book} does with a request key, as one prepared statement. Each caller has a thread and a connection. */
+/**
+ * The PostgreSQL equivalent of {@link Account.Book} with an idempotency key, as one prepared statement. Each caller has
+ * its own thread and connection.
+ */
 final class PostgresLedger implements Side, AutoCloseable {
-    /** Unlike entities, it has no index for the expiry of keys, and nobody empties the outbox. */
+    /**
+     * The database schema. Unlike entities, it has no index for expiring idempotency keys, and its outbox is never
+     * drained.
+     */
     private static final String TABLES = """
     CREATE TABLE accounts (id text PRIMARY KEY, cents bigint, bookings bigint) WITH (fillfactor = 80);
     CREATE TABLE requests (key uuid PRIMARY KEY, result bigint, time timestamptz);

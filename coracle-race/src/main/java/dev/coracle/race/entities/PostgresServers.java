@@ -24,7 +24,10 @@ final class PostgresServers implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final int POLL_MILLIS = 100;
 
-    /** Sequential scans are off, since a statement that is prepared while its tables are empty could keep one in its plan. */
+    /**
+     * The server settings. Sequential scans are disabled, because a statement prepared while the tables are empty could
+     * keep one in its plan.
+     */
     private static final String SETTINGS = """
     listen_addresses = '127.0.0.1'
     unix_socket_directories = ''
@@ -44,7 +47,7 @@ final class PostgresServers implements AutoCloseable {
     private final String password = UUID.randomUUID().toString();
     private final List<TrialProcess> servers = new ArrayList<>();
 
-    /** PostgreSQL refuses to run as root. */
+    /** Whether the servers run as the user "nobody", because PostgreSQL refuses to run as root. */
     private final boolean runsAsNobody;
 
     PostgresServers(Trials trials, Path programs) throws IOException {
@@ -54,7 +57,7 @@ final class PostgresServers implements AutoCloseable {
         runsAsNobody = Files.getAttribute(folder, "unix:uid").equals(0);
     }
 
-    /** Returns once both standbys follow. */
+    /** Starts the servers, and waits until both standbys are replicating. */
     void start() throws IOException, InterruptedException, TrialException {
         Path passwordFile = Files.writeString(folder.resolve("password"), password);
         if (runsAsNobody) {
@@ -156,7 +159,7 @@ final class PostgresServers implements AutoCloseable {
         }
     }
 
-    /** A server that is merely killed leaves its shared memory behind. */
+    /** Stops the servers with pg_ctl, because a killed server would leave its shared memory behind. */
     @Override
     public void close() throws IOException, TrialException {
         for (int server = 0; server < servers.size(); server++) {

@@ -4,8 +4,8 @@ import dev.coracle.race.TrialException;
 import java.io.IOException;
 import java.time.Duration;
 
-/** One of the loads that take turns. */
+/** One of the loads that a comparison measures alternately. */
 interface Side {
-    /** Runs for a time, checks the answers, and gives the requests a second. Leaves nothing in flight. */
+    /** Runs the load for the given time, waits for and checks all responses, and returns the requests per second. */
     double rate(Duration time) throws IOException, InterruptedException, TrialException;
 }

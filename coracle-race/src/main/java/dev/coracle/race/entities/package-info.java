@@ -1,4 +1,4 @@
-/** {@code coracle race entities}: entities beside a hand-written state machine and PostgreSQL. */
+/** The {@code race entities} benchmark, which compares entities with a hand-written state machine and PostgreSQL. */
 @NullMarked
 package dev.coracle.race.entities;
 

@@ -29,7 +29,7 @@ final class BlockingCounter implements QueryableStateMachine<byte[], @Nullable V
 
     private final Counter counter = new Counter();
 
-    /** Gives a source of commands, each of which goes to one of the groups at random. */
+    /** Returns a supplier that sends one command per call, to a random one of the groups. */
     static Supplier<CompletableFuture<?>> commandsTo(List<? extends Proposer<byte[], ?>> groups) {
         byte[] command = new byte[COMMAND_BYTES];
         new Random(1).nextBytes(command);

@@ -21,8 +21,9 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Times what a creation and a deletion cost the catalogues of 32 hosts: choosing the hosts, applying the entries, and finding the
- * changed rows. No replica runs, since the heartbeats of thousands would hide that cost.
+ * Measures the cost of creating and deleting a group in the catalogs of 32 hosts: choosing the hosts, applying the
+ * entries, and finding the changed rows. No replicas run, because the heartbeats of thousands of groups would hide that
+ * cost.
  */
 final class CatalogueCost {
     private static final List<Long> HOSTS =
@@ -48,7 +49,10 @@ final class CatalogueCost {
         IntStream.range(1, groups).forEach(number -> create());
     }
 
-    /** The median microseconds with 20 groups, and with the most. The two take turns. */
+    /**
+     * Returns the median cost in microseconds with 20 groups and with the maximum number of groups, measured
+     * alternately.
+     */
     static double[] compare() {
         List<CatalogueCost> sizes = List.of(new CatalogueCost(20), new CatalogueCost(CatalogueState.MAX_GROUPS));
         double[][] micros = new double[sizes.size()][TURNS];

@@ -37,10 +37,16 @@ final class CreationRace {
     private static final int AT_ONCE = 200;
     private static final int CYCLES = 5_000;
 
-    /** Longer than a pool keeps a spare thread, and than the timers of the last requests keep their objects. */
+    /**
+     * The wait before leftover resources are measured. It outlasts a pool's idle threads and the timers of the last
+     * requests.
+     */
     private static final Duration REST = Duration.ofSeconds(70);
 
-    /** The shared log and the root group keep a limited number of segments and snapshots, which a new host has not reached. */
+    /**
+     * Matches the files of the shared log and the root group, which are excluded because they still grow toward their
+     * limits on a new host.
+     */
     private static final Pattern HOSTS_OWN = Pattern.compile("/host-\\d/(log|groups/0+)/");
 
     private final Trials trials;

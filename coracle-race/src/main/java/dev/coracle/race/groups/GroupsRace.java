@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 
-/** The measurements of hosts. Each starts hosts of its own, and gives a table. */
+/** The benchmarks of multi-group hosts. Each starts its own hosts, and returns a table. */
 final class GroupsRace {
     private static final int IN_FLIGHT = 1_024;
     private static final int MOST_GROUPS = 256;
@@ -79,7 +79,10 @@ final class GroupsRace {
         return table;
     }
 
-    /** Both clusters run all the time, and take turns, so that a slow minute of the machine hits both. */
+    /**
+     * Compares a host that has one group with a standalone member. Both clusters stay up and are measured alternately,
+     * so that changes in the machine's speed affect both.
+     */
     MarkdownTable single() throws IOException, InterruptedException, TrialException {
         Load load = Load.inFlight(IN_FLIGHT);
         Plan plan = Plan.atLeader(load, BlockingCounter.COMMAND_BYTES);
@@ -119,7 +122,8 @@ final class GroupsRace {
                     List.of("its file descriptors, without the JVM's and the jars"),
                     List.of(String.valueOf(hosts.most(Verb.DESCRIPTORS))));
             table.add(List.of("all three idle, % of a core"), List.of(text("%.1f", idlePercent(hosts))));
-            // Only now, since this collection shrinks the heap, and the collector would then work all the time.
+            // Measure the heap only now, because the forced collection shrinks the heap, after which the collector
+            // would run constantly.
             table.add(List.of("its heap in MiB"), List.of(String.valueOf(hosts.most(Verb.HEAP) >> 20)));
 
             double[] failovers = new double[turns];
@@ -130,13 +134,13 @@ final class GroupsRace {
                 hosts.kill(victim);
                 hosts.awaitLeaders((victim + 1) % Node.COUNT, victim + 1);
                 failovers[i] = secondsSince(killedNanos);
-                // The other two JVMs now compile what they have run for the first time.
+                // Let the other two JVMs compile the failover code that they have just run for the first time.
                 Thread.sleep(SETTLING_TIME.toMillis());
                 long startNanos = System.nanoTime();
                 hosts.restart(victim);
                 hosts.awaitLeaders(victim, 0);
                 starts[i] = secondsSince(startNanos);
-                // The host takes its share of the leaderships back.
+                // Let the restarted host take back its share of the leaderships.
                 Thread.sleep(SETTLING_TIME.toMillis());
             }
             table.add(
@@ -149,7 +153,7 @@ final class GroupsRace {
         }
     }
 
-    /** Waits until the JVMs have all but stopped compiling, which can take more of the processor than the hosts do. */
+    /** Waits until JIT compilation has nearly stopped, because it can use more CPU than the hosts themselves. */
     private static void awaitCompilers(Hosts hosts) throws InterruptedException, TrialException {
         for (int i = 0; i < MAX_SETTLING_TIMES; i++) {
             long millis = hosts.sum(Verb.COMPILING);
@@ -171,7 +175,10 @@ final class GroupsRace {
         return Spread.of(percents);
     }
 
-    /** The blocked groups get their share of the commands all the while, from the same client. */
+    /**
+     * Measures how blocked groups affect the others. The same client keeps sending commands to the blocked groups
+     * throughout.
+     */
     MarkdownTable blocked() throws IOException, InterruptedException, TrialException {
         try (Hosts hosts = Hosts.together(trials, USUAL_GROUPS);
                 HostClient client = open(hosts)) {
@@ -195,7 +202,7 @@ final class GroupsRace {
                         .map(group -> group.propose(new byte[0], BlockingCounter.BLOCKING_TIME.multipliedBy(3)))
                         .toArray(CompletableFuture<?>[]::new);
                 meanwhile[i] = requireNoFailure(meter.measure(STEADY, millis)).p99Millis();
-                // Their outcome may be unknown: a leader whose machine hangs gives up its leadership.
+                // Ignore failures: the outcome may be unknown, because a leader whose state machine hangs steps down.
                 CompletableFuture.allOf(blocking)
                         .handle((done, failure) -> true)
                         .join();

@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
 /** The command {@code race groups}. */
 @Command(name = "groups", description = "Measures three durable hosts of many groups.")
 public final class GroupsRaceCommand implements Callable<Integer> {
-    /** What can be measured. */
+    /** The measurements that this command offers. */
     public enum Part {
         RATE,
         SINGLE,

@@ -25,13 +25,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** Grows a cluster from three hosts to six under a steady load in sessions, and compares what a host needs before and after. */
+/**
+ * Grows a cluster from three hosts to six under a steady load of session commands, and compares the resource usage per
+ * host before and after.
+ */
 final class GrowthRace {
     private static final Load STEADY = Load.random(500);
     private static final long STEP_MILLIS = 2_000;
     private static final Duration PATIENCE = Duration.ofMinutes(5);
 
-    /** The means over all hosts. */
+    /** The resource usage and latency, averaged over all hosts. */
     private record Needs(
             double stateBytes, double heapBytes, double bytesPerSecond, double processorShare, double p99Millis) {}
 
@@ -62,7 +65,7 @@ final class GrowthRace {
             Meter meter = new Meter(BlockingCounter.commandsTo(sessions));
             Needs before = measure(meter);
 
-            // The start of three JVMs on the same processors is no part of the measurement.
+            // Pause moves while three more JVMs start, so that their startup does not disturb the measurement.
             client.pauseMoves().join();
             startThree();
             double emptyBytes = Double.parseDouble(processes.get(Node.COUNT).ask(Figure.HEAP.name(), Duration.ZERO));
@@ -95,7 +98,7 @@ final class GrowthRace {
                             List.of(String.valueOf(processes.size())),
                             site)));
         }
-        // A host answers once it has started.
+        // Wait for the hosts: each responds only once it has started.
         sum(Figure.WRITTEN);
     }
 

@@ -29,40 +29,49 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 
-/** A process of {@code race groups}: one host or all three. Like a {@link Trial}, it answers each order with a line. */
+/**
+ * A child process of {@code race groups} that runs one host or all three. Like a {@link Trial}, it responds to each
+ * command with one line.
+ */
 final class HostProcess implements StorageObserver {
-    /** The first word of an order. */
+    /** The commands that this process accepts. Each is the first word of an input line. */
     enum Verb {
         /** Waits until every group has a leader other than the host whose id follows. */
         AWAIT_LEADERS,
-        /** Sends commands to the leaders, with so many in flight for so many milliseconds. Gives a {@link Sample}. */
+        /**
+         * Sends commands to the leaders, and returns a {@link Sample}. The arguments are the number in flight and the
+         * duration in milliseconds.
+         */
         PROPOSE,
-        /** The same through any host, to as many of the groups as the third number says. */
+        /** Like {@code PROPOSE}, but sends through any host. A third argument is the number of groups to use. */
         PROPOSE_ANYWHERE,
-        /** The same with queries. */
+        /** Like {@code PROPOSE_ANYWHERE}, but sends queries instead of commands. */
         QUERY_ANYWHERE,
-        /** Gives the number of syncs so far, of all hosts in the process. */
+        /** Returns the total number of syncs of all hosts in the process. */
         SYNCS,
-        /** Gives the sum of the groups' terms, which every election raises. */
+        /** Returns the sum of the groups' terms, which every election increases. */
         TERMS,
-        /** Gives the number of Java threads. */
+        /** Returns the number of Java threads. */
         THREADS,
-        /** Gives the number of file descriptors that the hosts have open. */
+        /** Returns the number of file descriptors that the hosts have open. */
         DESCRIPTORS,
-        /** Gives the milliseconds that the JVM has spent compiling. */
+        /** Returns the milliseconds that the JVM has spent on JIT compilation. */
         COMPILING,
-        /** Gives the bytes on the heap after a collection. */
+        /** Returns the heap usage in bytes after a garbage collection. */
         HEAP
     }
 
     private static final int POLL_MILLIS = 10;
 
-    /** By number, if the process has all hosts. */
+    /** The hosts in this process. If it runs all hosts, a host's index is its number. */
     private final List<RaftHost> hosts = new ArrayList<>();
 
     private final LongAdder syncs = new LongAdder();
 
-    /** The descriptors of the JVM itself, and of the jars of all contestants. */
+    /**
+     * The number of file descriptors that do not belong to the hosts: those of the JVM and of the jars on the class
+     * path.
+     */
     private final long otherDescriptors;
 
     private HostProcess() {
@@ -86,7 +95,7 @@ final class HostProcess implements StorageObserver {
         int groups = Integer.parseInt(arguments[1]);
         Site site = Site.parse(Arrays.asList(arguments).subList(2, arguments.length));
         HostProcess process = new HostProcess();
-        // All at once, since a first start waits for a majority.
+        // Start the hosts concurrently, because a first start waits for a majority.
         List<CompletableFuture<RaftHost>> starts = Arrays.stream(arguments[0].split(",", -1))
                 .map(number -> CompletableFuture.supplyAsync(
                         () -> process.start(Integer.parseInt(number), groups, site),
@@ -149,14 +158,15 @@ final class HostProcess implements StorageObserver {
         }
     }
 
-    /** Each command goes to a random group, on the host that led it at the beginning. */
+    /** Measures commands to random groups, each sent to the host that led its group at the start. */
     private Sample propose(int inFlight, long millis) throws InterruptedException {
         List<Proposer<byte[], ?>> leaders = new ArrayList<>();
         for (GroupStatus group : awaitLeaders(0)) {
             leaders.add(hosts.get((int) group.leader() - 1).client(group.name(), BlockingCounter.TYPE));
         }
         Meter meter = new Meter(BlockingCounter.commandsTo(leaders));
-        // One group answers in order, and gets the same client as the single Raft with which it is compared.
+        // A single group responds in order, so use the same load generator as for the standalone member that it is
+        // compared with.
         return leaders.size() == 1
                 ? meter.measure(Load.inFlight(inFlight), millis)
                 : meter.measureIndependent(inFlight, millis);

@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 
-/** The processes of one cluster of hosts, which the race asks, kills and starts again. */
+/** The child processes of one cluster of hosts, which the benchmark can query, kill and restart. */
 final class Hosts implements AutoCloseable {
     static final String SMALL_HEAP = "-Xmx256m";
 
@@ -30,7 +30,7 @@ final class Hosts implements AutoCloseable {
         site = trials.newSite(Timeouts.USUAL, AeronIdle.YIELD);
     }
 
-    /** Starts all hosts in one process, with the heap that the nodes of any contestant share. */
+    /** Starts all hosts in one process, with the same heap size as the other single-process benchmarks. */
     static Hosts together(Trials trials, int groups) throws IOException, TrialException {
         Hosts hosts = new Hosts(trials);
         hosts.start(Program.SHARED_HEAP, "0,1,2", groups);
@@ -81,7 +81,7 @@ final class Hosts implements AutoCloseable {
         return Sample.parse(processes.get(0).ask(verb + " " + inFlight + " " + time.toMillis() + " " + groups, time));
     }
 
-    /** The greatest of the processes' answers. */
+    /** Requests a metric from every process, and returns the maximum. */
     long most(HostProcess.Verb figure) throws InterruptedException, TrialException {
         return askAll(figure).getMax();
     }
@@ -98,7 +98,7 @@ final class Hosts implements AutoCloseable {
         return answers;
     }
 
-    /** Sends SIGKILL, and returns at once. */
+    /** Kills a process with SIGKILL, without waiting for it to exit. */
     void kill(int process) {
         processes.get(process).process().destroyForcibly();
     }

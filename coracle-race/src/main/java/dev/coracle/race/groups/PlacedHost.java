@@ -27,7 +27,10 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A process of {@code race groups grow}: one host of shards with three replicas. It answers each order with a number. */
+/**
+ * A child process of {@code race groups grow}, which runs one host of shards that have three replicas each. It responds
+ * to each command with a number.
+ */
 final class PlacedHost implements StorageObserver {
     static final String SHARDS = "recent";
     static final int SHARD_COUNT = 96;
@@ -35,7 +38,10 @@ final class PlacedHost implements StorageObserver {
     /** How many commands a shard keeps. */
     static final int KEPT_COMMANDS = 500;
 
-    /** What it keeps for each. The states must outweigh the entries that the shared log holds at times. */
+    /**
+     * The bytes that a shard keeps per command. The state must be large compared with the entries that the shared log
+     * temporarily holds.
+     */
     private static final int KEPT_BYTES = 1 << 10;
 
     private static final LongAdder STARTED_REPLICAS = new LongAdder();
@@ -43,20 +49,22 @@ final class PlacedHost implements StorageObserver {
 
     static final GroupType<byte[], Long, Recent> TYPE = type(name -> new Recent());
 
-    /** An order. */
+    /** The metrics that the benchmark can request from this process. */
     enum Figure {
-        /** The bytes on the heap after a collection. */
+        /** The heap usage in bytes after a garbage collection. */
         HEAP,
-        /** The bytes in the states that a collection has left, also of replicas that have gone. */
+        /**
+         * The total size of the state machines that survive a garbage collection, including those of removed replicas.
+         */
         STATES,
         /** The bytes that the log has synced. */
         WRITTEN,
         PROCESSOR_NANOS,
-        /** The replicas that have been given any state. */
+        /** The number of replicas that have received any state. */
         STARTED_REPLICAS
     }
 
-    /** Keeps its last commands. */
+    /** A state machine that keeps its most recent commands. */
     static final class Recent implements StateMachine<byte[], Long> {
         private final Deque<byte[]> commands = new ArrayDeque<>();
 
@@ -126,7 +134,11 @@ final class PlacedHost implements StorageObserver {
         return Site.HOST + ":" + site.ports().get(number);
     }
 
-    /** @param arguments the host's number from 0, and the site. The first three found the cluster, and the others join it */
+    /**
+     * Runs one host. The first three hosts bootstrap the cluster, and the others join it.
+     *
+     * @param arguments the host's 0-based number, followed by the cluster's settings
+     */
     public static void main(String[] arguments) throws InterruptedException, StartException, StorageException {
         Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> Trial.fail(failure));
         BlockingQueue<String> orders = Trial.readOrders();

@@ -18,7 +18,10 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
-/** The load of a web service: a few requests in flight, spread over the shards, from any host, and soon after a deployment. */
+/**
+ * Measures a load like that of a web service: few requests in flight, spread over the shards, sent from any host, and
+ * starting soon after a deployment.
+ */
 record ServiceRace(Trials trials, Duration warmUp, Duration turn, int turns) {
     private static final int SHARDS = 64;
     private static final Duration COLD_TIME = Duration.ofSeconds(30);

@@ -1,4 +1,4 @@
-/** Hosts with many groups: {@code race groups}. */
+/** The {@code race groups} benchmark, which measures hosts with many groups. */
 @NullMarked
 package dev.coracle.race.groups;
 

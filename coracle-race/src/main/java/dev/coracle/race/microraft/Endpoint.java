@@ -3,9 +3,9 @@ package dev.coracle.race.microraft;
 import io.microraft.RaftEndpoint;
 
 /**
- * A node's name.
+ * The identity of a MicroRaft node.
  *
- * @param number its place among the nodes
+ * @param number the node's number in its cluster
  */
 record Endpoint(int number) implements RaftEndpoint {
     @Override

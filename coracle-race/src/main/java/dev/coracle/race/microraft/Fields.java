@@ -15,7 +15,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** The bytes of what both messages and stores contain. Every command and every snapshot is an array of bytes. */
+/**
+ * Serializes the fields that MicroRaft's messages and stores have in common. Every command and every snapshot is a byte
+ * array.
+ */
 final class Fields {
     static final RaftModelFactory MODELS = new DefaultRaftModelFactory();
 

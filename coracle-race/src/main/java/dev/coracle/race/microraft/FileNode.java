@@ -3,7 +3,7 @@ package dev.coracle.race.microraft;
 import dev.coracle.race.Place;
 import java.io.IOException;
 
-/** MicroRaft with a file in place of a store, so that no node could recover. */
+/** A MicroRaft node with a minimal write-only file store, from which it could not recover. */
 public final class FileNode extends MicroRaftNode {
     /** Starts the node. */
     public FileNode(Place place) throws IOException {

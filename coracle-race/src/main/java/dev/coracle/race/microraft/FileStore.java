@@ -16,8 +16,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
- * The least that keeps the promise of a store: everything is appended to a file, with one fdatasync for each flush. The
- * file is never read, and never shorter.
+ * A minimal durable store that appends everything to one file, with one fdatasync per flush. The file is never read or
+ * truncated.
  */
 final class FileStore implements RaftStore {
     private static final int BUFFER_BYTES = 1 << 20;

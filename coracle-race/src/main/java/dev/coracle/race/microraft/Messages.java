@@ -23,9 +23,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of messages between nodes: a letter for the type, the sender, its term, and the fields of the type. */
+/** Serializes MicroRaft's messages as a type letter, the sender, the term, and the type's own fields. */
 final class Messages {
-    /** The one group that there is; no message says it. */
+    /** The ID of the only group. It is not included in serialized messages. */
     static final String GROUP = "race";
 
     private Messages() {}

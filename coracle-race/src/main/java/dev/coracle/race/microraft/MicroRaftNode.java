@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/** MicroRaft with its default configuration, and a store that is to be chosen. */
+/** A MicroRaft node with the default configuration. Subclasses choose the store. */
 abstract class MicroRaftNode implements Node {
     private final RaftNode node;
 

@@ -23,8 +23,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * Messages over loopback: one connection to each other node, whose thread writes all that has piled up and flushes once;
- * and one thread for each connection from another node.
+ * A loopback transport for MicroRaft. Each outgoing connection has a thread that writes all queued messages and then
+ * flushes once. Each incoming connection has a reader thread.
  */
 final class SocketTransport implements Transport {
     private static final int BUFFER_BYTES = 1 << 17;
@@ -32,7 +32,7 @@ final class SocketTransport implements Transport {
     private final ServerSocket server;
     private final Map<RaftEndpoint, BlockingQueue<RaftMessage>> queues = new ConcurrentHashMap<>();
 
-    /** A transport that listens, so that others can connect to it, but reads nothing yet. */
+    /** Creates a transport that listens on a port, but does not read messages yet. */
     SocketTransport(int port) throws IOException {
         server = new ServerSocket(port, 0, InetAddress.getLoopbackAddress());
     }
@@ -44,7 +44,7 @@ final class SocketTransport implements Transport {
         Daemon.start("race-send", () -> send(queue, Loopback.connect(port)));
     }
 
-    /** Hands what arrives to this transport's own node, from now on. */
+    /** Starts delivering incoming messages to the given node. */
     void receive(RaftNode node) {
         Daemon.start("race-accept", () -> {
             while (true) {

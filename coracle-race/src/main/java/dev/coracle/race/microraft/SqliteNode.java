@@ -4,7 +4,7 @@ import dev.coracle.race.Place;
 import io.microraft.store.sqlite.RaftSqliteStore;
 import java.io.IOException;
 
-/** MicroRaft with the store that it has for SQLite. */
+/** A MicroRaft node with MicroRaft's own SQLite store. */
 public final class SqliteNode extends MicroRaftNode {
     /** Starts the node. */
     public SqliteNode(Place place) throws IOException {

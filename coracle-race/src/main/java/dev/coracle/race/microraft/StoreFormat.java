@@ -16,7 +16,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** What the SQLite store needs to know about bytes. */
+/** The serializers that MicroRaft's SQLite store requires. */
 final class StoreFormat implements RaftStoreSerializer {
     private interface Writer<T> {
         void write(T value, DataOutput out) throws IOException;

@@ -1,4 +1,7 @@
-/** MicroRaft in the race, with the transport and the formats that its users write themselves. */
+/**
+ * The adapter that runs MicroRaft in the benchmark, including the transport and serialization that its users must
+ * provide.
+ */
 @NullMarked
 package dev.coracle.race.microraft;
 

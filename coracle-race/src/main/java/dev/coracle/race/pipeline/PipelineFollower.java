@@ -10,7 +10,10 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 
-/** A node of the pipeline that takes batches from the leader, syncs each, and answers with a byte. */
+/**
+ * A follower of the no-consensus baseline. It receives batches from the leader, syncs each, and acknowledges it with
+ * one byte.
+ */
 final class PipelineFollower {
     private static final int BUFFER_BYTES = 1 << 17;
 

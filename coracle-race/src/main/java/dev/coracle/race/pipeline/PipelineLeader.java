@@ -20,8 +20,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node of the pipeline that leads though nobody has elected it: sends all that has piled up to the followers, syncs it
- * meanwhile, and answers when two of the three have it on disk.
+ * The fixed leader of the no-consensus baseline. It sends all queued commands to the followers as one batch, syncs the
+ * batch concurrently, and responds when two of the three nodes have it on disk.
  */
 final class PipelineLeader {
     private record Command(byte[] bytes, CompletableFuture<@Nullable Void> answer) {}
@@ -30,7 +30,10 @@ final class PipelineLeader {
     private final List<Socket> followers = new ArrayList<>();
     private final RingFile log;
 
-    /** The batches without a majority, the oldest first; guarded by this, as are the two fields below. */
+    /**
+     * The batches that a majority has not synced yet, oldest first. Guarded by {@code this}, as are the next two
+     * fields.
+     */
     private final Queue<List<Command>> open = new ArrayDeque<>();
 
     /** How many batches each node has on disk; the leader is the first. */
@@ -50,7 +53,7 @@ final class PipelineLeader {
         Daemon.start("race-leader", this::lead);
     }
 
-    /** As {@link Target#propose}. */
+    /** Proposes a command, as {@link Target#propose} does. */
     CompletableFuture<?> propose(byte[] command) {
         CompletableFuture<@Nullable Void> answer = new CompletableFuture<>();
         queue.add(new Command(command, answer));
@@ -74,7 +77,7 @@ final class PipelineLeader {
         }
     }
 
-    /** The length of the batch, and each command behind its own. */
+    /** Encodes a batch as its total length, followed by each command with a length prefix. */
     private static byte[] encode(List<Command> batch) {
         int length = 0;
         for (Command command : batch) {

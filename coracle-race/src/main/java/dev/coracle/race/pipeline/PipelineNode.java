@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is left of a cluster without consensus: the first node leads, whatever happens. It shows what the machine allows an
- * implementation of Raft that batches in the same way.
+ * A baseline that replicates without consensus: the first node is always the leader. It shows the best performance that
+ * this machine allows a Raft implementation with the same batching.
  */
 public final class PipelineNode implements Node {
     private final @Nullable PipelineLeader leader;

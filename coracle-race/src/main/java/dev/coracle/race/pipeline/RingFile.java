@@ -6,7 +6,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** A file whose blocks are there before they are needed, as good logs have them; when it is full it begins again. */
+/** A preallocated log file that wraps around to its beginning when it is full. */
 final class RingFile {
     private static final int BYTES = 64 << 20;
 

@@ -1,4 +1,4 @@
-/** A yardstick without consensus, in which commands take the same way as in Raft. */
+/** A baseline that replicates and syncs commands as Raft does, but without consensus. */
 @NullMarked
 package dev.coracle.race.pipeline;
 

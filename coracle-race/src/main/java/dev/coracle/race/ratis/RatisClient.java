@@ -10,7 +10,9 @@ import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
-/** The asynchronous client of Apache Ratis, with room for all that the race has in flight. */
+/**
+ * The asynchronous client of Apache Ratis, configured to allow the benchmark's maximum number of requests in flight.
+ */
 public final class RatisClient implements Target {
     private final RaftClient client;
 

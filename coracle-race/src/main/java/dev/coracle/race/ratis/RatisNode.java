@@ -29,11 +29,15 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.TimeDuration;
 
-/** Apache Ratis over gRPC, with its own log and, but for calmer elections, its default properties. */
+/**
+ * An Apache Ratis node that uses gRPC, Ratis's own log, and default properties except for a longer election timeout.
+ */
 public final class RatisNode implements Node {
     private static final RaftGroupId GROUP = RaftGroupId.valueOf(new UUID(0, 1));
 
-    /** The default of 150 ms makes a busy machine elect a new leader while it is measured. */
+    /**
+     * The election timeout. With Ratis's default of 150 ms, a busy machine would elect new leaders during measurements.
+     */
     private static final long ELECTION_MILLIS = Timeouts.ELECTION.toMillis();
 
     private final ClientId client = ClientId.randomId();

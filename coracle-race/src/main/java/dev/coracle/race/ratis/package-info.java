@@ -1,4 +1,4 @@
-/** Apache Ratis in the race. */
+/** The adapter that runs Apache Ratis in the benchmark. */
 @NullMarked
 package dev.coracle.race.ratis;
 

@@ -12,13 +12,16 @@ import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 
-/** Contenders that take a lock and release it at once, each with a thread and a connection of its own. */
+/**
+ * Measures lock handovers. Each contender has its own thread and connection, and repeatedly acquires a lock and
+ * releases it immediately.
+ */
 final class Handovers {
     static final int CONTENDERS = 8;
 
     private static final int NOBODY = -1;
 
-    /** One connection's way to lock. Closing the result releases. */
+    /** Acquires locks over one connection. Closing the returned object releases the lock. */
     private interface Contender {
         AutoCloseable acquire(String name) throws Exception;
     }
@@ -47,7 +50,10 @@ final class Handovers {
         });
     }
 
-    /** For half of the time each pair has a lock of its own, which gives the compilers more requests to learn from. */
+    /**
+     * Warms up the lock code. For half of the time each pair of contenders uses its own lock, which gives the JIT
+     * compiler more requests.
+     */
     void warmUp(Duration time) throws InterruptedException, ExecutionException {
         Duration half = time.dividedBy(2);
         repeat(
@@ -56,7 +62,7 @@ final class Handovers {
         perSecond(half);
     }
 
-    /** How often in a second one lock passes from a contender to another. */
+    /** Measures how many times per second one lock passes from one contender to another. */
     double perSecond(Duration time) throws InterruptedException, ExecutionException {
         AtomicInteger last = new AtomicInteger(NOBODY);
         AtomicLong handovers = new AtomicLong();

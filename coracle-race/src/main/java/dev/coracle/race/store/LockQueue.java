@@ -13,7 +13,10 @@ import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Threads that queue for one lock, release it at once, and queue again. They share a few connections, and end with those. */
+/**
+ * Threads that repeatedly queue for one lock and release it immediately. They share a few connections, and exit when
+ * those are closed.
+ */
 final class LockQueue {
     static final int CONNECTIONS = 8;
 
@@ -21,7 +24,7 @@ final class LockQueue {
     private static final long STACK_BYTES = 256 << 10;
     private static final Duration PATIENCE = Duration.ofMinutes(10);
 
-    /** What one turn has measured. The processor time is that of the servers and the clients together. */
+    /** The result of one measurement. The CPU time includes both the servers and the clients. */
     record Turn(double perSecond, double processorMillis) {}
 
     private final Servers servers;
@@ -29,7 +32,9 @@ final class LockQueue {
     private final AtomicLong handovers = new AtomicLong();
     private final AtomicReference<@Nullable Exception> failure = new AtomicReference<>();
 
-    /** A thread whose number is not below this ends after its next turn. */
+    /**
+     * The desired number of waiter threads. A thread whose number is this or higher exits after it next holds the lock.
+     */
     private volatile int waiters;
 
     LockQueue(Servers servers) {
@@ -37,7 +42,7 @@ final class LockQueue {
         stores = Stream.generate(servers::store).limit(CONNECTIONS).toList();
     }
 
-    /** Adds waiters. The queue stands still meanwhile. */
+    /** Adds waiters until there are {@code wanted}. The lock is held meanwhile, so that the queue does not move. */
     void growTo(int wanted) throws InterruptedException, TrialException {
         Hold gate = stores.get(0).lock(NAME).acquire();
         int before = waiters;
@@ -83,7 +88,7 @@ final class LockQueue {
         }
     }
 
-    /** Lets the queue move for a while. */
+    /** Measures the lock handovers for the given time. */
     Turn pass(Duration time) throws InterruptedException, TrialException {
         long beginNanos = System.nanoTime();
         long processorNanos = servers.processorNanos();

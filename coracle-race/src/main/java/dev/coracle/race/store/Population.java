@@ -14,7 +14,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 
-/** The keys of a store with a held lock for every 10 and a watch for every 100, and requests for random ones. */
+/**
+ * The test data of a store: keys, with one held lock per 10 keys and one watch per 100 keys. Also sends requests for
+ * random keys.
+ */
 final class Population {
     static final int MOST_KEYS = 100_000;
     static final int VALUE_BYTES = 128;
@@ -29,15 +32,19 @@ final class Population {
     private final int keys;
     private final List<Watch> watches = new ArrayList<>();
 
-    /** Nothing is in the store yet. Requests go through {@code store}. */
+    /** Describes the test data without writing it yet. Measured requests go through {@code store}. */
     Population(Store store, int keys) {
         this.store = store;
         this.keys = keys;
     }
 
-    /** Has another connection put the keys, hold the locks and watch. Each key is in the span of one watch. */
+    /**
+     * Writes the keys, acquires the locks and opens the watches through the connection {@code resident}. Each key is
+     * covered by one watch.
+     */
     void settle(Store resident) throws InterruptedException, ExecutionException {
-        // As many puts for few keys as for many: the history is full, and the compilers have had the same work.
+        // Make the same number of puts regardless of the key count, so that the history is full and the JIT warm-up is
+        // equal.
         for (int first = 0; first < MOST_KEYS; first += BATCH) {
             IntStream.range(first, first + BATCH)
                     .mapToObj(number -> put(resident, number % keys))
@@ -53,7 +60,7 @@ final class Population {
         }
     }
 
-    /** Throws unless the connection that has settled still has all its holds and watches. */
+    /** Throws unless the connection that loaded the test data still has all its locks and watches. */
     void requireIntact(Store resident) throws TrialException {
         int holds = resident.activity().holders();
         if (holds != keys / KEYS_PER_LOCK) {
@@ -81,7 +88,7 @@ final class Population {
         return store.keys().get(Op.get(Span.of(key(random()))));
     }
 
-    /** Takes a lock that is free and releases it, before it returns. */
+    /** Synchronously acquires and releases an uncontended lock. */
     CompletableFuture<?> acquireAndRelease() {
         try {
             store.lock("held-" + random() / KEYS_PER_LOCK + "-free").acquire().close();

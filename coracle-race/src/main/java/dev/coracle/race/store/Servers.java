@@ -22,7 +22,7 @@ import org.apache.curator.framework.CuratorFramework;
 final class Servers implements AutoCloseable {
     static final String HEAP = "-Xmx512m";
 
-    /** Also what the first request has for the servers' start. */
+    /** The request timeout. It also limits how long the first request waits for the servers to start. */
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final Trials trials;
@@ -42,7 +42,11 @@ final class Servers implements AutoCloseable {
                                 place));
     }
 
-    /** @param commands gives the command that starts the server with a number */
+    /**
+     * Starts three server processes.
+     *
+     * @param commands returns the command line that starts the server with a given number
+     */
     Servers(Trials trials, BiFunction<Site, Integer, List<String>> commands) throws IOException, TrialException {
         this.trials = trials;
         site = trials.newSite(Timeouts.USUAL, AeronIdle.YIELD);
@@ -58,7 +62,7 @@ final class Servers implements AutoCloseable {
         return api;
     }
 
-    /** A new connection to Coracle's members, which has been answered. */
+    /** Opens a new connection to Coracle's store, and waits for its first response. */
     Store store() {
         Store store = Store.builder().requestTimeout(PATIENCE).connect(client -> client.addresses(site.addresses()));
         disconnections.add(store::close);
@@ -83,7 +87,7 @@ final class Servers implements AutoCloseable {
                 .sum();
     }
 
-    /** The most that a server has on its heap after a collection. */
+    /** Returns the highest heap usage of any server after a garbage collection. */
     long heapBytes() throws InterruptedException, TrialException {
         long most = 0;
         for (TrialProcess process : processes) {
@@ -97,7 +101,10 @@ final class Servers implements AutoCloseable {
         return most;
     }
 
-    /** Ends clients and servers. Throws if a server has ended before, since the other two may have hidden that. */
+    /**
+     * Shuts down the clients and servers. Throws if a server had already exited, because the other two may have masked
+     * that failure.
+     */
     @Override
     public void close() throws TrialException {
         try {

@@ -13,7 +13,7 @@ import java.nio.file.Files;
 import java.util.Arrays;
 import java.util.concurrent.BlockingQueue;
 
-/** What {@code race store} measures, and the main class of its servers' processes. */
+/** The services that {@code race store} measures. This enum is also the main class of their server processes. */
 public enum Service {
     /** Coracle's store with its defaults. */
     CORACLE,

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 
-/** The measurements of the store. Each starts servers of its own, and gives a table. */
+/** The benchmarks of the store. Each starts its own servers, and returns a table. */
 final class StoreRace {
     private static final int FEW_KEYS = Population.MOST_KEYS / 10;
     private static final int FEW_WAITERS = 10;
@@ -63,7 +63,10 @@ final class StoreRace {
         }
     }
 
-    /** Both clusters run all the time, and take turns, so that a slow minute of the machine hits both. */
+    /**
+     * Compares lock handovers in Coracle and ZooKeeper. Both clusters stay up and are measured alternately, so that
+     * changes in the machine's speed affect both.
+     */
     MarkdownTable handovers() throws IOException, InterruptedException, ExecutionException, TrialException {
         try (Servers members = new Servers(trials, Service.CORACLE);
                 Servers zooKeepers = new Servers(trials, Service.CURATOR)) {
@@ -91,7 +94,7 @@ final class StoreRace {
         }
     }
 
-    /** The same client asks both clusters, which take turns. */
+    /** Compares Coracle's etcd API with etcd itself. The same client library calls both clusters alternately. */
     MarkdownTable etcd(String program) throws IOException, InterruptedException, TrialException {
         String version = versionOfEtcd(program);
         try (Servers members = new Servers(trials, Service.CORACLE_AS_ETCD);
@@ -101,7 +104,7 @@ final class StoreRace {
             MarkdownTable table = new MarkdownTable(
                     List.of(format("requests a second, for %,d keys", EtcdApi.KEYS)),
                     List.of("Coracle", version, "ratio"));
-            // etcd has no code to compile, and only needs its keys.
+            // etcd needs no JIT warm-up, so only write its keys.
             new Meter(coracle::put).measure(MANY, warmUp.toMillis() * 2 / 3);
             new Meter(coracle::get).measure(MANY, warmUp.toMillis() / 3);
             new Meter(etcd::put).measure(MANY, turn.toMillis());
@@ -138,7 +141,10 @@ final class StoreRace {
         return List.of(text("%,.0f", Spread.of(own)), text("%,.0f", Spread.of(other)), text("%.2f", Spread.of(ratios)));
     }
 
-    /** The short queue is measured last, so that code that is compiled late does not flatter the long one. */
+    /**
+     * Measures lock handovers with a long and a short queue. The short queue comes last, so that late JIT compilation
+     * cannot favor the long one.
+     */
     MarkdownTable queue() throws IOException, InterruptedException, TrialException {
         try (Servers servers = new Servers(trials, Service.CORACLE)) {
             LockQueue queue = new LockQueue(servers);
@@ -156,7 +162,7 @@ final class StoreRace {
         }
     }
 
-    /** Adds the row of a queue of one length, and returns the processor time of a handover. */
+    /** Measures a queue of one length, adds its row to the table, and returns the CPU time per handover. */
     private Spread addHandovers(LockQueue queue, int waiters, MarkdownTable table)
             throws InterruptedException, TrialException {
         queue.pass(turn);
@@ -188,7 +194,10 @@ final class StoreRace {
         return table;
     }
 
-    /** Adds the row of a store of one size, and returns the times of the operations. They share warm-up and turns. */
+    /**
+     * Measures a store of one size, adds its row to the table, and returns the time of each operation. The operations
+     * share the warm-up and measurement time.
+     */
     private List<Spread> addTimes(int keys, MarkdownTable table)
             throws IOException, InterruptedException, ExecutionException, TrialException {
         try (Servers servers = new Servers(trials, Service.CORACLE)) {

@@ -26,7 +26,7 @@ import picocli.CommandLine.Spec;
         name = "store",
         description = "Measures the store: three durable members in processes of their own, and connected clients.")
 public final class StoreRaceCommand implements Callable<Integer> {
-    /** What can be measured. */
+    /** The measurements that this command offers. */
     public enum Part {
         PUTS,
         HANDOVERS,

@@ -1,4 +1,4 @@
-/** The store beside etcd and Curator: {@code race store}. */
+/** The {@code race store} benchmark, which compares the store with etcd and Curator. */
 @NullMarked
 package dev.coracle.race.store;
 

@@ -145,7 +145,10 @@ public final class HostProgram {
         };
     }
 
-    /** This host's place among the founders, from 1, if it leads the root group. Its id changes when it is replaced. */
+    /**
+     * Responds with this host's 1-based position among the initial hosts if it leads the root group. The position is
+     * used because a host's ID changes when it is replaced.
+     */
     private Answer leader() {
         return host.memberStatus().join().leader() == host.id()
                 ? new Answer(200, String.valueOf(founders.indexOf(host.raftAddress()) + 1))
