@@ -113,7 +113,7 @@ final class WalAppends implements AutoCloseable {
 
         void prepareSegments() {
             while (store.housekeeping().doWork(System.nanoTime()) > 0) {
-                // The method's result shows when no work is left.
+                // Repeat until doWork reports that no work is left.
             }
         }
     }
