@@ -28,7 +28,7 @@ interface EffectsShape {
 
     Deployment<?, ?> cluster();
 
-    /** Returns the groups, indexed by their numbers in the {@link Layout}. */
+    /** Returns the groups, indexed by their numbers in the {@code Layout}. */
     List<? extends RaftGroup<Order, Long>> groups();
 
     /** Returns the process in which the remote client runs. */
