@@ -8,14 +8,14 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Reads the path of a data directory. A mangled path would begin an empty cluster, so a suspicious one is accepted only if the
- * directory exists.
+ * Parses the path of a data directory on the command line. A mangled path would start an empty cluster, so a suspicious
+ * path is accepted only if the directory exists.
  */
 public final class DirectoryConverter implements ITypeConverter<Path> {
     private static final Pattern UNEXPANDED = Pattern.compile("^[~\"']|\\$[{(\\w]");
     private static final Pattern INVISIBLE = Pattern.compile("^\\h|\\h$|[\\p{Cc}\\p{Cf}\\ufffd]");
 
-    /** Called by picocli. */
+    /** Creates a converter. Called by picocli. */
     public DirectoryConverter() {}
 
     @Override

@@ -23,7 +23,10 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** The command {@code entities}: {@link EntityAdmin} for operators. It needs none of the application's classes. */
+/**
+ * The {@code entities} command, which gives operators access to {@link EntityAdmin}. It needs none of the application's
+ * classes.
+ */
 @Command(
         name = "entities",
         header = "Shows an entity, manages parked work, and pauses command classes.",
@@ -54,7 +57,7 @@ public final class EntitiesCommand {
     @SuppressWarnings("UnusedVariable") // Picocli reads it.
     private boolean help;
 
-    /** A command that has no arguments yet. */
+    /** Creates the command, whose arguments picocli sets later. */
     public EntitiesCommand() {}
 
     @Command(

@@ -26,7 +26,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The command {@code locks}: a store's {@link LockDirectory} for operators. */
+/** The {@code locks} command, which gives operators access to a store's {@link LockDirectory}. */
 @Command(
         name = "locks",
         header = "Shows who holds and who waits for a store's locks, and frees one.",
@@ -84,7 +84,7 @@ public final class LocksCommand implements Callable<Integer> {
     @Mixin
     private RaftClientOptions client;
 
-    /** A command that has no arguments yet. */
+    /** Creates the command, whose arguments picocli sets later. */
     public LocksCommand() {}
 
     @Override

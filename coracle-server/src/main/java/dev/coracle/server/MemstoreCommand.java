@@ -24,11 +24,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /**
- * The command {@code memstore}: one member of a replicated map from numbers to texts. It is raftify's two memstore programs
- * in one.
+ * The {@code memstore} command, which runs one member of a replicated map from numbers to strings. It combines
+ * raftify's two memstore programs.
  *
- * <p>It prints one line to the standard output when it takes requests, and returns when it was told to end by a signal
- * (0), when it has left its cluster or was removed (0), or when it failed (1, with one line to the standard error).
+ * <p>The command prints one line to standard output when it starts accepting requests. It exits with status 0 after a
+ * termination signal, or when the member has left or been removed from its cluster. On a failure it prints one line to
+ * standard error and exits with status 1.
  */
 @Command(
         name = "memstore",
@@ -38,7 +39,7 @@ import picocli.CommandLine.Mixin;
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {MemberProcess.ENDED, MemberProcess.FAILED, MemberProcess.WRONG_ARGUMENTS})
 public class MemstoreCommand implements Callable<Integer> {
-    /** Begins the line that tells why an address cannot be used; other ones may work. */
+    /** The prefix of the error message for an address that cannot be bound. The caller may try another address. */
     public static final String CANNOT_LISTEN = MemberProcess.CANNOT_LISTEN;
 
     @Mixin
@@ -49,7 +50,7 @@ public class MemstoreCommand implements Callable<Integer> {
 
     private final Consumer<String> logLevels;
 
-    /** A command that has no arguments yet, in a program whose log levels cannot be changed while it runs. */
+    /** Creates the command for a program that cannot change its log levels at runtime. */
     public MemstoreCommand() {
         this(levels -> {
             throw new IllegalArgumentException("log levels: this program does not change them");
@@ -57,10 +58,10 @@ public class MemstoreCommand implements Callable<Integer> {
     }
 
     /**
-     * A command that has no arguments yet.
+     * Creates the command, whose arguments picocli sets later.
      *
-     * @param logLevels sets what is logged, in the form of CORACLE_LOG; throws an {@link IllegalArgumentException} if it is
-     *     told something else
+     * @param logLevels sets the log levels from a string in the format of {@code CORACLE_LOG}, and throws an
+     *     {@link IllegalArgumentException} for an invalid string
      */
     public MemstoreCommand(Consumer<String> logLevels) {
         this.logLevels = logLevels;

@@ -7,19 +7,19 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 
 /**
- * The signals that ask a program to end. Without this they end the process with status 128 + signal, while a program that
- * closed in good order wants to end with 0.
+ * Handles termination signals, so that a program can shut down cleanly and exit with status 0. By default, a signal
+ * ends the process with status 128 plus the signal's number.
  */
 public final class Signals {
     private Signals() {}
 
     /**
-     * Runs {@code stop}, once for each signal, in a thread of its own, when the process gets SIGTERM, SIGINT (Ctrl+C) or
-     * SIGHUP (its terminal is closed), instead of ending the process. Signals that the process was told to ignore, by
-     * nohup for example, stay ignored.
+     * Runs {@code stop} instead of exiting when the process receives SIGTERM, SIGINT (Ctrl+C) or SIGHUP (terminal
+     * closed). It runs once per signal, on a new thread. Signals that the process ignores, for example under nohup,
+     * stay ignored.
      *
-     * <p>The JDK has this only in {@code sun.misc}, which the compiler warns about; so it is found by name. On a JVM
-     * without it the signals end the process as they always did: shutdown hooks run, nothing else does.
+     * <p>The JDK supports this only in {@code sun.misc}, which is accessed by reflection to avoid compiler warnings. On
+     * a JVM without that package, signals end the process as usual, and only shutdown hooks run.
      */
     public static void onStop(Runnable stop) {
         try {

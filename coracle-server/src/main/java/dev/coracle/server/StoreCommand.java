@@ -31,8 +31,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /**
- * The command {@code store}: one member of a {@link Store}, for Java processes that connect and for etcd's clients. Its options,
- * its output and its exit status are those of {@link MemstoreCommand}.
+ * The {@code store} command, which runs one member of a {@link Store} for Java clients and etcd clients. Its options,
+ * output and exit status follow those of {@link MemstoreCommand}.
  */
 @Command(
         name = "store",
@@ -61,9 +61,9 @@ public class StoreCommand implements Callable<Integer> {
     private final Consumer<String> logLevels;
 
     /**
-     * A command that has no arguments yet.
+     * Creates the command, whose arguments picocli sets later.
      *
-     * @param logLevels sets what is logged, as for {@link MemstoreCommand#MemstoreCommand(Consumer)}
+     * @param logLevels sets the log levels, as for {@link MemstoreCommand#MemstoreCommand(Consumer)}
      */
     public StoreCommand(Consumer<String> logLevels) {
         this.logLevels = logLevels;
@@ -106,7 +106,7 @@ public class StoreCommand implements Callable<Integer> {
         }
     }
 
-    /** The limit is replicated, so this waits until the cluster has a leader. */
+    /** Sets the store's size limit. The limit is replicated, so this waits until the cluster has a leader. */
     private static void setLimit(Store store, long liveBytes) {
         while (true) {
             try {

@@ -4,7 +4,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Keeps the texts of clients from controlling a terminal. */
+/** Escapes client-supplied strings, so that printing them cannot inject terminal control sequences. */
 public final class Terminal {
     private Terminal() {}
 

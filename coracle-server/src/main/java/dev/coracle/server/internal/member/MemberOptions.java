@@ -25,8 +25,8 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;
 
 /**
- * The options of a member that {@code memstore} and {@code store} have in common. An option's second name is that of the
- * builder's method. Errors are written with the first name, which is replaced if the other one was used.
+ * The member options that {@code memstore} and {@code store} have in common. An option's second name matches the
+ * builder's method. Error messages use the first name, which is replaced if the user typed the second.
  */
 public abstract class MemberOptions {
 
@@ -124,7 +124,7 @@ public abstract class MemberOptions {
             description = "The size of the log's files; default: 64000000.")
     private @Nullable Integer segmentBytes;
 
-    /** How an empty folder becomes a member. */
+    /** The options that decide how a member with an empty data directory creates or joins a cluster. */
     private static final class Origin {
         @Option(
                 names = {"--peer-addr", "--join"},
@@ -173,7 +173,7 @@ public abstract class MemberOptions {
     @Option(names = "--learner", description = "With --peer-addr: joins as a member that never votes.")
     private boolean learner;
 
-    /** The certificates of a member; their options are those of etcdctl, and of the other commands here. */
+    /** A member's TLS certificate options. Their names match those of etcdctl and of Coracle's other commands. */
     private static final class Certificates {
         @Option(
                 names = "--cert",
@@ -220,12 +220,15 @@ public abstract class MemberOptions {
                     "With --cert: others may do what their certificates say, as members, clients or administrators.")
     private boolean certificateRoles;
 
-    /** Takes the name of the command, which also names the default data directory and the table in the settings file. */
+    /**
+     * Creates the options for a command. The command's name also determines the default data directory and the table in
+     * the settings file.
+     */
     protected MemberOptions(String command) {
         this.command = command;
     }
 
-    /** Reads the files that the options name, and returns what gives the options to a member. */
+    /** Reads the files that the options name, and returns a function that applies the options to a member's builder. */
     public final Consumer<RaftBuilder<?, ?, ?>> settings(RaftifyConfig config) throws ConfigException, IOException {
         refuseUnsupported(config);
         config.warnings().forEach(Loggers.MEMBER::warn);
@@ -295,7 +298,10 @@ public abstract class MemberOptions {
         }
     }
 
-    /** The member's certificate with other authorities, or with its own if none are given; null if it has no certificate. */
+    /**
+     * Returns the member's certificate combined with the given trusted authorities, or with its own if
+     * {@code authorities} is null. Returns null if the member has no certificate.
+     */
     protected final @Nullable TlsFiles certificateTrusting(@Nullable Path authorities) throws IOException {
         return certificates == null
                 ? null
@@ -310,12 +316,12 @@ public abstract class MemberOptions {
         return requestTimeout;
     }
 
-    /** Where the member keeps everything. */
+    /** Returns the member's data directory. */
     public Path directory() {
         return dataDirectory == null ? defaultDirectory(Addresses.parse("--raft-addr", raftAddress)) : dataDirectory;
     }
 
-    /** What the operator typed to give the framework a setting. */
+    /** Returns the name of the command-line option that corresponds to a framework setting, for error messages. */
     private String typedName(String setting) {
         return switch (setting) {
             case "raftAddress" -> "--raft-addr";
@@ -384,7 +390,7 @@ public abstract class MemberOptions {
             throw new IllegalArgumentException(
                     "--data-dir: is missing, must be given where --raft-addr leaves the port to the system");
         }
-        // Brackets and colons mean something to shells, and to other systems' file names.
+        // Avoid brackets and colons, which are special to shells and in some systems' file names.
         String name = raftHost.host().replace(':', '_') + "-" + raftHost.port();
         return Path.of(command + "-data", name);
     }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The life of a process that runs one member: its signals, its web server, what it prints, and its exit status. */
+/** Manages the life cycle of a process that runs one member: its signals, web server, output and exit status. */
 public final class MemberProcess {
     public static final String STARTS =
             "The first start makes a new cluster of this one member; with --join it joins the cluster of other"
@@ -43,7 +43,10 @@ public final class MemberProcess {
     public static final String FAILED = "1:it could not start, or failed later; the standard error says why";
     public static final String WRONG_ARGUMENTS = "2:wrong arguments";
 
-    /** Begins the error for an address that cannot be bound. A parent process may then try another address. */
+    /**
+     * The prefix of the error message for an address that cannot be bound. A parent process may then try another
+     * address.
+     */
     public static final String CANNOT_LISTEN = "cannot listen: ";
 
     private static final int MAX_WEB_REQUESTS = 256;
@@ -66,7 +69,7 @@ public final class MemberProcess {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help message and exit.")
-    @SuppressWarnings("unused") // The parser ends when it is set.
+    @SuppressWarnings("unused") // Only picocli reads it.
     private boolean help;
 
     @Spec(Spec.Target.MIXEE)
@@ -96,20 +99,21 @@ public final class MemberProcess {
         }
     }
 
-    /** The bound that all routes of the web server share. */
+    /** Returns the limit on pending requests that all routes of the web server share. */
     public PendingRequests webRequests() {
         return webRequests;
     }
 
     /**
-     * Listens for signals, and starts the web server if one is wanted. That comes before the member: one that has joined and
-     * then finds the address taken would be down for its cluster.
+     * Installs the signal handlers, and starts the web server if one is configured. Call this before starting the
+     * member: a member that joined and then found the address in use would count as down in its cluster.
      */
     public @Nullable WebApi begin(Consumer<String> logLevels, StateRoutes routes) throws IOException {
         Runnable stop = () -> {
             told.complete(null);
             if (!started.get()) {
-                // A start may wait long for a silent cluster. Exiting is safe, since a start survives a crash.
+                // Exit directly, because startup may wait a long time for an unresponsive cluster. This is safe, since
+                // startup tolerates a crash.
                 System.exit(CommandLine.ExitCode.OK);
             }
         };
@@ -125,9 +129,9 @@ public final class MemberProcess {
     }
 
     /**
-     * Prints that the member takes requests, and waits until it stops or a signal comes.
+     * Prints that the member accepts requests, and waits until it stops or a signal arrives.
      *
-     * @param details the end of the printed line
+     * @param details the text to append to the printed line
      */
     public int awaitEnd(Raft<?, ?, ?> raft, @Nullable WebApi web, String details) {
         started.set(true);

@@ -1,4 +1,4 @@
-/** What both commands share: a member's options, and the life cycle of its process. */
+/** The member options and process life cycle that the {@code memstore} and {@code store} commands share. */
 @NullMarked
 package dev.coracle.server.internal.member;
 

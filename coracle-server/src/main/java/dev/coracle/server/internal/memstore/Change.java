@@ -8,23 +8,23 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces or deletes the value at a key, if a condition holds.
+ * A command that replaces or deletes the value of a key, if a condition holds.
  *
- * @param key a u64
- * @param value the new value; null deletes the old one
- * @param condition null for none; otherwise {@link #ABSENT}, {@link #PRESENT}, or the {@link #tag} of the value that must be
- *     there
+ * @param key an unsigned 64-bit integer
+ * @param value the new value, or null to delete the key
+ * @param condition null for no condition; otherwise {@link #ABSENT}, {@link #PRESENT}, or the {@link #tag} of the
+ *     expected value
  */
 record Change(long key, @Nullable String value, @Nullable String condition) implements MapCommand {
-    /** There is no value at the key. */
+    /** The condition that the key has no value. */
     static final String ABSENT = "";
 
-    /** There is a value at the key. */
+    /** The condition that the key has a value. */
     static final String PRESENT = "*";
 
     private static final int TAG_BYTES = 16;
 
-    /** Tells a value from others: the beginning of its SHA-256, in hex. */
+    /** Returns a value's entity tag: a prefix of its SHA-256 hash, in hexadecimal. */
     static String tag(String value) {
         try {
             byte[] hash = MessageDigest.getInstance("SHA-256").digest(value.getBytes(StandardCharsets.UTF_8));
@@ -34,7 +34,7 @@ record Change(long key, @Nullable String value, @Nullable String condition) impl
         }
     }
 
-    /** Whether the condition holds. */
+    /** Checks whether the condition holds for the key's current value, which is null if there is none. */
     boolean fits(@Nullable String present) {
         if (condition == null) {
             return true;

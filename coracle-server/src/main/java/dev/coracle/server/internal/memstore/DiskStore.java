@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The state machine of {@code --on-disk}: a map from u64 to text in RocksDB. */
+/** The state machine for {@code --on-disk}: a map from unsigned 64-bit integers to strings, stored in RocksDB. */
 final class DiskStore extends RocksDbStateMachine<MapCommand, Boolean> implements MapMachine {
     @Override
     public Boolean apply(MapCommand command) {
@@ -37,7 +37,7 @@ final class DiskStore extends RocksDbStateMachine<MapCommand, Boolean> implement
     public List<Map.Entry<Long, String>> after(@Nullable Long key, int most, long mostCharacters) {
         List<Map.Entry<Long, String>> page = new ArrayList<>();
         long[] characters = {0};
-        // With a further byte, a key sorts directly behind itself.
+        // Append a zero byte to start the scan immediately after the key.
         scan(key == null ? new byte[0] : ByteBuffer.allocate(9).putLong(key).array(), (found, value) -> {
             String text = new String(value, UTF_8);
             page.add(Map.entry(number(found), text));
@@ -47,7 +47,10 @@ final class DiskStore extends RocksDbStateMachine<MapCommand, Boolean> implement
         return page;
     }
 
-    /** With {@link #restore}, this lets a cluster move from the heap one member at a time. */
+    /**
+     * Captures a snapshot in the in-memory map's format. Together with {@link #restore}, this lets a cluster migrate
+     * from the heap to disk one member at a time.
+     */
     @Override
     public PinnedState snapshot() {
         return pin((rows, out) -> {
@@ -67,7 +70,7 @@ final class DiskStore extends RocksDbStateMachine<MapCommand, Boolean> implement
         HashStore.read(in, (key, value) -> apply(new Insert(key, value)));
     }
 
-    /** Big-endian, so that RocksDB's order is that of the numbers. */
+    /** Encodes a key in big-endian order, so that RocksDB sorts keys numerically. */
     private static byte[] bytes(long key) {
         return ByteBuffer.allocate(8).putLong(key).array();
     }

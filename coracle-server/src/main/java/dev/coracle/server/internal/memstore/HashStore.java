@@ -17,12 +17,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine: a map from u64 to text. Its snapshots have the bytes of raftify's memstore, a map in bincode: the
- * number of entries, then for each the key, the length of the value in bytes and the value; numbers as u64, little-endian.
- * Ascending by key, so that equal states have equal bytes.
+ * The in-memory state machine: a map from unsigned 64-bit integers to strings.
+ *
+ * <p>Its snapshots use the bincode format of raftify's memstore: the number of entries, and then each entry's key,
+ * value length in bytes and value. Numbers are little-endian u64. Entries are sorted by key, so that equal states
+ * produce equal bytes.
  */
 public final class HashStore implements MapMachine {
-    /** Written by the member's applier, read by all. */
+    /** The current state. Written by the thread that applies commands, and read by any thread. */
     private volatile TextMap map = TextMap.EMPTY;
 
     @Override
@@ -52,7 +54,7 @@ public final class HashStore implements MapMachine {
                 .register(registry);
     }
 
-    /** The state as it is now, which stays as it is. */
+    /** Returns the current state as an immutable map. */
     TextMap pin() {
         return map;
     }
@@ -63,7 +65,7 @@ public final class HashStore implements MapMachine {
         return out -> write(pinned, out);
     }
 
-    /** Writes {@code map} as snapshots have it. */
+    /** Writes {@code map} in the snapshot format. */
     static void write(TextMap map, OutputStream out) throws IOException {
         DataOutputStream data = new DataOutputStream(new BufferedOutputStream(out));
         data.writeLong(Long.reverseBytes(map.size()));
@@ -108,7 +110,7 @@ public final class HashStore implements MapMachine {
             throw new IOException(field + " has " + Long.toUnsignedString(length) + " bytes, at most "
                     + Integer.MAX_VALUE + " can be");
         }
-        // Reads piece by piece: a length that lies costs no more memory than there are bytes.
+        // readNBytes reads in chunks, so a corrupt length cannot allocate more memory than the stream has data.
         byte[] bytes = in.readNBytes((int) length);
         if (bytes.length < length) {
             throw new EOFException(field + " ends after " + bytes.length + " of " + length + " bytes");

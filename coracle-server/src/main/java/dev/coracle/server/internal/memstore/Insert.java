@@ -1,10 +1,10 @@
 package dev.coracle.server.internal.memstore;
 
 /**
- * Puts a value at a key, whatever is there.
+ * A command that sets the value of a key unconditionally.
  *
- * @param key a u64
- * @param value any text that UTF-8 can hold
+ * @param key an unsigned 64-bit integer
+ * @param value any string that can be encoded in UTF-8
  */
 record Insert(long key, String value) implements MapCommand {
     @Override

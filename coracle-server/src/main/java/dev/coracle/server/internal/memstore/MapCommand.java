@@ -6,11 +6,11 @@ import dev.coracle.codec.CodecException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command of the store. Its result tells whether the condition held that it may have; without one it is true. In a cluster
- * with nodes of raftify there is only {@link Insert}, the one variant of the enum there.
+ * A command for memstore's map. Its result is false if it has a condition that did not hold, and true otherwise. A
+ * cluster with raftify nodes supports only {@link Insert}, the only variant of raftify's command enum.
  */
 public sealed interface MapCommand permits Insert, Change {
-    /** Bincode, as raftify's memstore has its commands. */
+    /** The command codec, which uses bincode like raftify's memstore. */
     Codec<MapCommand> CODEC = new Codec<>() {
         @Override
         public byte[] encode(MapCommand command) {
@@ -39,13 +39,15 @@ public sealed interface MapCommand permits Insert, Change {
         }
     };
 
-    /** True takes no bytes: so does the result of an insertion in versions that know no other command. */
+    /**
+     * The result codec. True is encoded as no bytes, for compatibility with versions that have only the insert command.
+     */
     Codec<Boolean> RESULT = Codec.of(done -> new byte[done ? 0 : 1], bytes -> bytes.length == 0);
 
-    /** The key that is written, a u64. */
+    /** Returns the key to write, as an unsigned 64-bit integer. */
     long key();
 
-    /** The text that is there afterwards; null for none. */
+    /** Returns the key's new value, or null if the command deletes the key. */
     @Nullable
     String value();
 }

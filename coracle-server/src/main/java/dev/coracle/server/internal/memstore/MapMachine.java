@@ -6,13 +6,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A map from u64 to text, on the heap or on disk. Both kinds write the same bytes from {@link #snapshot}. */
+/**
+ * A state machine that maps unsigned 64-bit integers to strings, on the heap or on disk. Both implementations write the
+ * same bytes in {@link #snapshot}.
+ */
 public interface MapMachine extends StateMachine<MapCommand, Boolean> {
     /** The value at {@code key}, or null. */
     @Nullable
     String get(long key);
 
-    /** A page of entries, as {@link TextMap#after} describes it. */
+    /** Returns a page of the entries after a key; see {@link TextMap#after}. */
     List<Map.Entry<Long, String>> after(@Nullable Long key, int most, long mostCharacters);
 
     /** Registers the metrics of this kind of map, if it has any. */

@@ -16,7 +16,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** The options of {@code memstore} that are about its member, and the member that they make. */
+/** The member options of the {@code memstore} command, from which this class builds the member. */
 public final class MapOptions extends MemberOptions {
     @Option(
             names = "--older-members",
@@ -56,7 +56,7 @@ public final class MapOptions extends MemberOptions {
                     + " framework can be members too; default: native. With --peer-addr it is that cluster's.")
     private @Nullable Dialect dialect;
 
-    /** The dialects that the framework runs, by the names that people write. */
+    /** The command-line names of the protocol dialects that the framework supports. */
     private static final class DialectNames extends ArrayList<String> {
         private static final long serialVersionUID = 1L;
 
@@ -80,7 +80,7 @@ public final class MapOptions extends MemberOptions {
         super("memstore");
     }
 
-    /** The state machine that the options ask for. */
+    /** Creates the state machine that the options select. */
     public MapMachine machine() {
         if (onDisk && maxStateBytes != null) {
             throw new IllegalArgumentException("--max-state-bytes: limits the heap, cannot be given with --on-disk");
@@ -88,13 +88,13 @@ public final class MapOptions extends MemberOptions {
         return onDisk ? new DiskStore() : new HashStore();
     }
 
-    /** A member with these options, around its state machine. */
+    /** Returns a builder for a member with these options and the given state machine. */
     public <S extends MapMachine> RaftBuilder<MapCommand, Boolean, S> builder(S store, RaftifyConfig config)
             throws ConfigException, IOException {
         RaftBuilder<MapCommand, Boolean, S> builder = Raft.builder(store, MapCommand.CODEC, MapCommand.RESULT);
         settings(config).accept(builder);
         builder.olderMembers(olderMembers)
-                // Deletions and conditions came with level 2.
+                // Deletions and conditional writes require format level 2.
                 .commandLevel(command -> command instanceof Change ? 2 : 0)
                 .commandCheck(command -> check(command, store))
                 .maxEntryBytes(maxEntryBytes)
@@ -113,7 +113,8 @@ public final class MapOptions extends MemberOptions {
         if (!(store instanceof HashStore heap)) {
             return;
         }
-        // Before the heap is full: while a member restores a snapshot, it has the state twice.
+        // The default limit is 40% of the heap, because a member holds two copies of the state while it restores a
+        // snapshot.
         long most = maxStateBytes == null ? Runtime.getRuntime().maxMemory() / 5 * 2 : maxStateBytes;
         long used = heap.pin().heapBytes();
         if (command.value() != null && used >= most) {
@@ -122,7 +123,7 @@ public final class MapOptions extends MemberOptions {
         }
     }
 
-    /** How large a command may be. */
+    /** Returns the maximum size of a command in bytes. */
     public int maxEntryBytes() {
         return maxEntryBytes;
     }

@@ -61,7 +61,7 @@ public final class MapRoutes implements StateRoutes {
     private static final int DEFAULT_PAGE = 100;
     private static final int MOST_PAGE = 1_000;
 
-    /** After so many characters of values, a page ends. */
+    /** A page ends once its values total this many characters. */
     private static final long PAGE_CHARACTERS = 1 << 20;
 
     private static final Pattern ETAG = Pattern.compile("\"([0-9a-f]{32})\"");
@@ -75,7 +75,7 @@ public final class MapRoutes implements StateRoutes {
         this.pending = pending;
     }
 
-    /** Begins to answer requests for a member that has started. */
+    /** Starts serving requests, now that the member has started. */
     public void serve(Raft<MapCommand, Boolean, ? extends MapMachine> raft) {
         member.set(raft);
     }
@@ -84,7 +84,7 @@ public final class MapRoutes implements StateRoutes {
     public void addTo(RoutesConfig routes) {
         routes.put(KEY, this::putBody);
         routes.put("/store/{key}/{value}", this::put);
-        // The router takes no empty parameter.
+        // An empty value needs its own route, because the router does not match empty path parameters.
         routes.put("/store/{key}/", this::put);
         routes.delete(KEY, this::delete);
         HttpText.answerReads(routes, KEY, this::get);
@@ -138,7 +138,7 @@ public final class MapRoutes implements StateRoutes {
         }
     }
 
-    /** Puts a value, or deletes the one that is there. */
+    /** Stores a value, or deletes the key if {@code value} is null. */
     private void write(Context context, long key, @Nullable String value) {
         String condition = condition(context);
         MapCommand command =
@@ -160,7 +160,10 @@ public final class MapRoutes implements StateRoutes {
         });
     }
 
-    /** What a request says of the value that must be there, as a {@link Change} has it. */
+    /**
+     * Converts the request's {@code If-Match} or {@code If-None-Match} header to a {@link Change} condition, or returns
+     * null if there is neither.
+     */
     private static @Nullable String condition(Context context) {
         String match = context.header("If-Match");
         String noneMatch = context.header("If-None-Match");
@@ -247,7 +250,7 @@ public final class MapRoutes implements StateRoutes {
         });
     }
 
-    /** Reads the state as the query {@code consistency} asks for. */
+    /** Reads the state with the consistency given by the {@code consistency} query parameter. */
     private <T> void read(Context context, Function<MapMachine, T> query, Consumer<T> onDone) {
         read(context, consistency(Objects.requireNonNullElse(context.queryString(), "")), query, onDone);
     }
@@ -256,7 +259,7 @@ public final class MapRoutes implements StateRoutes {
         pending.answer(context, () -> member.get().read(consistency, query, READ_TIMEOUT), onDone);
     }
 
-    /** What a part of a query asks for; linearizable if it is empty. */
+    /** Parses the {@code consistency} query parameter. An empty string means linearizable. */
     private static Consistency consistency(String asked) {
         return switch (asked) {
             case "", "consistency=linearizable" -> Consistency.LINEARIZABLE;

@@ -8,20 +8,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable map from u64 to text, ascending by key. A change gives a new map, which shares all but one path with the old
- * one; so whoever holds a map can read it in any thread for as long as it likes, and a snapshot is nothing but a reference.
+ * An immutable sorted map from unsigned 64-bit integers to strings. An update returns a new map that shares all but one
+ * tree path with the old one. Any thread can therefore read a map at any time, and a snapshot is just a reference.
  *
- * <p>It is an AVL tree. A balanced one, since its keys come from clients: with chosen keys, a tree whose shape depends on
- * luck grows so deep that the recursion ends in a stack overflow, on all members at the same entry.
+ * <p>The map is an AVL tree. Strict balancing is needed because clients choose the keys. In a tree whose depth depends
+ * on luck, crafted keys could cause a stack overflow on all members at the same log entry.
  */
 final class TextMap {
     /** The map without entries. */
     static final TextMap EMPTY = new TextMap(null, 0, 0);
 
-    /** What an entry takes beside its text, with compressed pointers: the node, the string and the head of its array. */
+    /** The heap overhead of one entry with compressed pointers: the tree node, the string and its array header. */
     private static final int ENTRY_BYTES = 80;
 
-    /** Takes entries, one after the other. */
+    /** Receives the map's entries one at a time. */
     @FunctionalInterface
     interface Visitor {
         void visit(long key, String value) throws IOException;
@@ -52,17 +52,17 @@ final class TextMap {
         this.heapBytes = heapBytes;
     }
 
-    /** How many entries it has. */
+    /** Returns the number of entries. */
     long size() {
         return size;
     }
 
-    /** About how much memory it takes. */
+    /** Returns the approximate heap usage of this map in bytes. */
     long heapBytes() {
         return heapBytes;
     }
 
-    /** How many entries lie on the longest path. */
+    /** Returns the height of the tree. */
     int height() {
         return Node.heightOf(root);
     }
@@ -81,20 +81,23 @@ final class TextMap {
         return null;
     }
 
-    /** This map with {@code value} at {@code key}. */
+    /** Returns a copy of this map with {@code key} set to {@code value}. */
     TextMap put(long key, String value) {
         String old = get(key);
         return new TextMap(
                 put(root, key, value), old == null ? size + 1 : size, heapBytes + heapBytes(value) - heapBytes(old));
     }
 
-    /** This map without a value at {@code key}. */
+    /** Returns a copy of this map without {@code key}. */
     TextMap remove(long key) {
         String old = get(key);
         return old == null ? this : new TextMap(remove(root, key), size - 1, heapBytes - heapBytes(old));
     }
 
-    /** What an entry with a value takes. A string has a byte a character, or two if one of them is beyond Latin-1. */
+    /**
+     * Estimates the heap usage of an entry with this value. A string uses one byte per character, or two if any
+     * character is outside Latin-1.
+     */
     private static long heapBytes(@Nullable String value) {
         if (value == null) {
             return 0;
@@ -108,9 +111,10 @@ final class TextMap {
     }
 
     /**
-     * The entries behind a key, ascending: as many as {@code most}, and no more once their texts have {@code mostCharacters}.
+     * Returns up to {@code most} entries after a key, in ascending order. The page also ends once its values total
+     * {@code mostCharacters}.
      *
-     * @param key null for the beginning
+     * @param key the key to start after, or null to start at the beginning
      */
     List<Map.Entry<Long, String>> after(@Nullable Long key, int most, long mostCharacters) {
         List<Map.Entry<Long, String>> entries = new ArrayList<>();
@@ -124,7 +128,7 @@ final class TextMap {
         return entries;
     }
 
-    /** The entry with the lowest key that is higher than {@code key}, or the first one. */
+    /** Returns the node with the lowest key above {@code key}, or the first node if {@code key} is null. */
     private @Nullable Node behind(@Nullable Long key) {
         Node found = null;
         Node node = root;
@@ -170,7 +174,7 @@ final class TextMap {
         return balanced(next, node.left, remove(node.right, next.key));
     }
 
-    /** The entry of {@code top} above two trees whose heights differ by at most two. */
+    /** Returns a balanced tree of the entry in {@code top} and two subtrees whose heights differ by at most two. */
     private static Node balanced(Node top, @Nullable Node left, @Nullable Node right) {
         int lean = Node.heightOf(left) - Node.heightOf(right);
         if (lean > 1) {
@@ -196,7 +200,7 @@ final class TextMap {
         return new Node(entry.key, entry.value, left, right);
     }
 
-    /** Shows all entries to {@code visitor}, ascending by key. */
+    /** Passes all entries to {@code visitor} in ascending key order. */
     void forEach(Visitor visitor) throws IOException {
         forEach(root, visitor);
     }

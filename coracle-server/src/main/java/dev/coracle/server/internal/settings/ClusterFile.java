@@ -11,15 +11,21 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** {@code cluster_config.toml}, the file that lists the first members of a static cluster. */
+/** Parses {@code cluster_config.toml}, the file that lists the initial members of a static cluster. */
 public final class ClusterFile {
-    /** A name does not end with a number: that is a mistyped IP address. */
+    /**
+     * The pattern of a host name. A name that ends with a numeric label is rejected, because it is probably a mistyped
+     * IP address.
+     */
     private static final Pattern HOST_NAME =
             Pattern.compile("(?=.{1,254}$)(\\w[\\w-]*\\.)*(?![0-9]+\\.?$)\\w[\\w-]*\\.?");
 
     private ClusterFile() {}
 
-    /** Reads the members, in the order of the file; ids and addresses differ, one at least votes, one at most leads. */
+    /**
+     * Reads the members in file order. Checks that IDs and addresses are unique, that at least one member is a voter,
+     * and that at most one is the leader.
+     */
     public static List<Member> read(Path file) throws ConfigException {
         TomlTable raft = TomlTable.read(file, List.of("raft")).table("raft", List.of("peers"));
         List<TomlTable> peers =

@@ -1,6 +1,9 @@
 package dev.coracle.server.internal.settings;
 
-/** A configuration file cannot be used. The text names the file and, where one is at fault, field, value and rule. */
+/**
+ * Signals an invalid configuration file. The message names the file and, where applicable, the field, its value and the
+ * violated rule.
+ */
 public final class ConfigException extends Exception {
     private static final long serialVersionUID = 1L;
 

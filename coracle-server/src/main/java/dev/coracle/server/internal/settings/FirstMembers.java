@@ -11,7 +11,10 @@ import java.util.stream.Stream;
 
 /** Reads the first members of a cluster from an option: a list of {@code ID=HOST:PORT}, or the name of a {@link ClusterFile}. */
 public final class FirstMembers {
-    /** A text with an equals sign or a final port is meant as a list, unless there is such a file. */
+    /**
+     * Matches an argument that is meant as a member list, because it has an equals sign or ends with a port. An
+     * existing file of that name takes precedence.
+     */
     private static final Pattern LIST = Pattern.compile(".*=.*|.*:[0-9]+");
 
     private static final Pattern MEMBER = Pattern.compile("([1-9][0-9]{0,17})=(.*)");

@@ -11,18 +11,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of a file that raftify reads: the {@code common_raftnode_config.toml} that its memstore has for all nodes,
- * or one with the tables of its {@code load_configs}. Every key may be left out, and stand at the top or in any of the
+ * The settings from a raftify configuration file: either memstore's {@code common_raftnode_config.toml}, or a file with
+ * the tables of raftify's {@code load_configs}. Every key is optional, and may be at the top level or in any of the
  * tables.
  *
- * @param tickInterval the unit of the two below; {@code tick_interval}, in seconds
- * @param electionTicks after how many ticks without a leader there is an election; {@code election_tick}
- * @param heartbeatTicks how many ticks lie between two heartbeats; {@code heartbeat_tick}
- * @param snapshotInterval how long after a snapshot the next one is taken, zero for no limit; {@code snapshot_interval}, in
- *     seconds
+ * @param tickInterval the length of a tick; {@code tick_interval}, in seconds
+ * @param electionTicks the election timeout in ticks; {@code election_tick}
+ * @param heartbeatTicks the heartbeat interval in ticks; {@code heartbeat_tick}
+ * @param snapshotInterval the time between snapshots, or zero for no limit; {@code snapshot_interval}, in seconds
  * @param clusterName the name of the cluster; {@code cluster_id}
- * @param warnings what the file asks for and this program does not do, one line each
- * @param unsupported the places of settings without effect that must not be ignored, by what they decide
+ * @param warnings one line for each setting that this program ignores
+ * @param unsupported the locations of unsupported settings that are unsafe to ignore, by category
  */
 public record RaftifyConfig(
         Duration tickInterval,
@@ -32,14 +31,14 @@ public record RaftifyConfig(
         String clusterName,
         List<String> warnings,
         Map<Concern, String> unsupported) {
-    /** What a setting of raftify decides that only an option can decide here. */
+    /** The categories of raftify settings that Coracle supports only as command-line options. */
     public enum Concern {
         DATA,
         MEMBERSHIP,
         SECURITY
     }
 
-    /** What holds without a file: the framework's defaults. */
+    /** The framework's defaults, which apply when there is no configuration file. */
     public static final RaftifyConfig DEFAULT =
             new RaftifyConfig(Duration.ofMillis(100), 10, 1, Duration.ZERO, "default", List.of(), Map.of());
 
@@ -61,7 +60,7 @@ public record RaftifyConfig(
             "compacted_log_size_threshold",
             "omit_heartbeat_log");
 
-    /** Settings of raftify, and of the raft-rs below it, for which there is nothing here that could be set. */
+    /** The raftify and raft-rs settings that have no equivalent in Coracle. */
     private static final List<String> WITHOUT_EFFECT = List.of(
             "applied",
             "batch_append",
@@ -94,7 +93,10 @@ public record RaftifyConfig(
     private static final List<String> KEYS =
             Stream.concat(SETTINGS.stream(), WITHOUT_EFFECT.stream()).toList();
 
-    /** Reads a file; besides these settings it may have a table with options, which {@link SettingsFile} reads. */
+    /**
+     * Reads a file's top-level table. Besides raftify's settings, the file may have a table of command options, which
+     * {@link SettingsFile} reads.
+     */
     static TomlTable top(Path file, String command, List<String> options) throws ConfigException {
         List<String> keys =
                 Stream.of(TABLES, KEYS, List.of(command)).flatMap(List::stream).toList();
@@ -171,7 +173,10 @@ public record RaftifyConfig(
                 Map.copyOf(unsupported));
     }
 
-    /** Refuses a file with an unsupported setting of this concern. Called if no option decides it instead. */
+    /**
+     * Throws if the file has an unsupported setting in this category. Called when no command-line option overrides that
+     * setting.
+     */
     public void requireNone(Concern concern, String consequence) throws ConfigException {
         String place = unsupported.get(concern);
         if (place != null) {

@@ -13,11 +13,15 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
 /**
- * Options of {@code memstore} or {@code store} from the environment, and from the file that {@code --config} names. There
- * they are in the table with the command's name, each without the dashes before it and with underscores for the others.
+ * Supplies the options of {@code memstore} or {@code store} from the environment and from the {@code --config} file. In
+ * the file, options are in a table named after the command, without leading dashes and with underscores for the other
+ * dashes.
  */
 public final class SettingsFile extends OptionsFromEnvironment {
-    /** The keys for which an empty value means the default. Elsewhere it is probably a template that was not filled in. */
+    /**
+     * The keys for which an empty value means the default. For other keys, an empty value probably comes from an
+     * unfilled template.
+     */
     private static final Set<String> MAY_BE_EMPTY = Set.of(
             "web_server",
             "listen_client_urls",
@@ -33,7 +37,7 @@ public final class SettingsFile extends OptionsFromEnvironment {
             "max_entry_bytes",
             "max_state_bytes");
 
-    /** The keys for which an empty list would begin a cluster where one was to be joined. */
+    /** The keys for which an empty list would create a new cluster instead of joining one. */
     private static final Set<String> NEED_MEMBERS = Set.of("peer_addr", "cluster_config", "founders");
 
     // The file is read only once, since it may be a pipe.
@@ -67,7 +71,7 @@ public final class SettingsFile extends OptionsFromEnvironment {
             throw new ParameterException(command.commandLine(), "--config: " + e.getMessage(), e);
         } catch (ConfigException e) {
             if (options == null && known.apply("--raft-addr") == null) {
-                // The parser would only report that option as missing.
+                // Report the file's error now, because the parser would only report a missing option.
                 throw refusal(command, e);
             }
             failure = e;
@@ -109,7 +113,10 @@ public final class SettingsFile extends OptionsFromEnvironment {
         }
     }
 
-    /** An option's value as it would be typed, or null. The parser checks numbers, durations and flags. */
+    /**
+     * Returns an option's value from the file as a command-line string, or null if it is absent. The parser validates
+     * numbers, durations and flags.
+     */
     private @Nullable String value(TomlTable table, OptionSpec option, String key) throws ConfigException {
         if (!table.has(key)) {
             return null;

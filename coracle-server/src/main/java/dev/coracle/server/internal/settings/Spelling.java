@@ -10,7 +10,7 @@ import java.util.Locale;
 final class Spelling {
     private Spelling() {}
 
-    /** What to say of an unknown key: the known one that it resembles, or else all of them. */
+    /** Returns a hint for an unknown key, which names the most similar known key or else lists all of them. */
     static String advice(String unknown, List<String> keys) {
         return advice(unknown, keys, "must be one of " + String.join(", ", keys));
     }
@@ -22,7 +22,7 @@ final class Spelling {
         return "unknown key, " + (resembles ? "did you mean " + nearest + "?" : otherwise);
     }
 
-    /** Whether one character is wrong, missing or extra, or two have changed places. */
+    /** Checks whether two strings differ by one wrong, missing or extra character, or by one transposition. */
     static boolean isOneTypo(String typed, String known) {
         int distance = distance(typed, known);
         return distance == 1
@@ -32,7 +32,7 @@ final class Spelling {
                                 known.chars().sorted().toArray()));
     }
 
-    /** How many characters must be put in, taken out or replaced to make one text of the other. */
+    /** Returns the Levenshtein distance between two strings. */
     private static int distance(String from, String to) {
         int[] row = new int[to.length() + 1];
         Arrays.setAll(row, i -> i);

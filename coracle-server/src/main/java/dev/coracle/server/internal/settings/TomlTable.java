@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.TypeConversionException;
 
-/** A table of a TOML file, whose every key must be known: a key with a slip of the pen would be ignored otherwise. */
+/** A table in a TOML file. Unknown keys are rejected, so that a typo is not silently ignored. */
 final class TomlTable {
     private static final int MAX_FILE_BYTES = 1 << 20;
 
@@ -49,15 +49,15 @@ final class TomlTable {
     }
 
     /**
-     * Reads a file.
+     * Reads a file's top-level table.
      *
-     * @param keys those that may stand at its top
+     * @param keys the keys allowed at the top level
      */
     static TomlTable read(Path file, List<String> keys) throws ConfigException {
         return read(file, keys, unknown -> Spelling.advice(unknown, keys));
     }
 
-    /** Reads a file; {@code advice} tells what is wrong with an unknown key at its top. */
+    /** Reads a file's top-level table. {@code advice} returns the hint for an unknown key. */
     static TomlTable read(Path file, List<String> keys, UnaryOperator<String> advice) throws ConfigException {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
@@ -78,9 +78,9 @@ final class TomlTable {
     }
 
     /**
-     * The text of a file as people save it: UTF-8, or UTF-16 if a byte-order mark says so; lines that end as on any
-     * system; no-break spaces from web pages. These become tabs, and undecodable bytes U+FFFD: {@link #legible} refuses both
-     * in values.
+     * Decodes a file leniently: as UTF-8, or as UTF-16 if it has that byte-order mark, and with any line endings.
+     * No-break spaces pasted from web pages become tabs, and undecodable bytes become U+FFFD; {@link #legible} rejects
+     * both inside values.
      */
     private static String decoded(byte[] bytes) {
         boolean wide = bytes.length >= 2
@@ -99,7 +99,7 @@ final class TomlTable {
         return table(key, keys, unknown -> Spelling.advice(unknown, keys));
     }
 
-    /** The table at {@code key}, or null; {@code advice} tells what is wrong with an unknown key in it. */
+    /** Returns the table at {@code key}, or null. {@code advice} returns the hint for an unknown key in that table. */
     @Nullable
     TomlTable table(String key, List<String> keys, UnaryOperator<String> advice) throws ConfigException {
         JsonNode value = node.get(key);
@@ -128,9 +128,10 @@ final class TomlTable {
     }
 
     /**
-     * The value at {@code key}, or the elements of its list, as they would be typed for an option.
+     * Returns the value at {@code key}, or the elements of its list, as command-line strings.
      *
-     * @param verbatim whether the spelling matters, as in a name: TOML reads {@code 1.10} as 1.1 and {@code 0x10} as 16
+     * @param verbatim whether the exact spelling matters, as in a name; TOML reads {@code 1.10} as 1.1 and {@code 0x10}
+     *     as 16
      */
     List<String> scalars(String key, boolean verbatim) throws ConfigException {
         JsonNode value = value(key);
@@ -153,7 +154,7 @@ final class TomlTable {
                 .find();
     }
 
-    /** Whether {@code key} has a value that is none of {@code neutral}, which are written as JSON. */
+    /** Checks whether {@code key} has a value other than the {@code neutral} values, which are given as JSON. */
     boolean hasOtherThan(String key, String... neutral) {
         return has(key) && !List.of(neutral).contains(node.get(key).toString());
     }
@@ -163,7 +164,7 @@ final class TomlTable {
         return node.has(key);
     }
 
-    /** The truth value at {@code key}. */
+    /** Returns the boolean at {@code key}. */
     boolean bool(String key) throws ConfigException {
         JsonNode value = value(key);
         if (!value.isBoolean()) {
@@ -172,7 +173,7 @@ final class TomlTable {
         return value.booleanValue();
     }
 
-    /** The whole number at {@code key}, from {@code least} to {@code most}. */
+    /** Returns the integer at {@code key}, which must be between {@code least} and {@code most}. */
     long integer(String key, long least, long most) throws ConfigException {
         JsonNode value = value(key);
         if (!value.canConvertToExactIntegral()
@@ -187,7 +188,10 @@ final class TomlTable {
         return value.longValue();
     }
 
-    /** The duration at {@code key}, from {@code least} to {@code most} seconds: a number of seconds, or a text with a unit. */
+    /**
+     * Returns the duration at {@code key}, which must be between {@code least} and {@code most} seconds. The value is a
+     * number of seconds, or a string with a unit.
+     */
     Duration duration(String key, BigDecimal least, BigDecimal most) throws ConfigException {
         JsonNode value = value(key);
         String rule = "must be a number from " + least + " to " + most
@@ -212,7 +216,7 @@ final class TomlTable {
         return Duration.ofNanos(seconds.movePointRight(9).longValue());
     }
 
-    /** The text at {@code key}. */
+    /** Returns the string at {@code key}. */
     String text(String key) throws ConfigException {
         JsonNode value = value(key);
         if (!value.isTextual()) {
@@ -233,7 +237,7 @@ final class TomlTable {
         return text;
     }
 
-    /** A complaint about the value at {@code key}, with the rule that it breaks. */
+    /** Creates an exception that names the value at {@code key} and the rule that it violates. */
     ConfigException bad(String key, String rule) {
         JsonNode value = node.get(key);
         return new ConfigException(place(key) + ": " + (value == null ? "is missing," : value) + " " + rule);
@@ -247,12 +251,12 @@ final class TomlTable {
         return value;
     }
 
-    /** The file and the whole key, as complaints begin. */
+    /** Returns the file name and the full key path, as the prefix of an error message. */
     String place(String key) {
         return file + ": " + path(key);
     }
 
-    /** The whole key. */
+    /** Returns the key's full dotted path. */
     String path(String key) {
         return name.isEmpty() ? key : name + "." + key;
     }

@@ -11,7 +11,10 @@ import picocli.CommandLine.Model.ArgGroupSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
-/** Finds {@code CORACLE_} variables that set nothing. Their values are never printed, since they may be secrets. */
+/**
+ * Finds {@code CORACLE_} environment variables that match no option. Their values are never printed, since they may be
+ * secrets.
+ */
 public final class UnusedVariables {
     private static final String PREFIX = "CORACLE_";
 
@@ -22,10 +25,10 @@ public final class UnusedVariables {
     private UnusedVariables() {}
 
     /**
-     * Returns a warning for each such variable.
+     * Returns a warning for each {@code CORACLE_} variable that matches no option.
      *
-     * @throws IllegalArgumentException if one looks like the misspelled name of an option that is not set otherwise, or if an
-     *     empty list of founders would let the member begin a cluster alone
+     * @throws IllegalArgumentException if a variable looks like a misspelling of an option that is not otherwise set,
+     *     or if an empty list of founders would let the member create a cluster alone
      */
     public static List<String> check(Map<String, String> environment, ParseResult parsed) {
         Map<String, OptionSpec> options = new TreeMap<>();
@@ -50,7 +53,8 @@ public final class UnusedVariables {
                 }
             } else if (name.startsWith(PREFIX) && !FOREIGN.matcher(name).matches()) {
                 options.values().forEach(option -> {
-                    // Second names are common words: CORACLE_MEMBER is more likely a script's own variable.
+                    // Compare only with an option's first name. Its aliases are common words: CORACLE_MEMBER is more
+                    // likely a script's own variable.
                     String known = firstVariable(option);
                     if (!value.isEmpty() && resembles(name, known) && !isDecided(option, parsed)) {
                         throw new IllegalArgumentException(
@@ -68,8 +72,9 @@ public final class UnusedVariables {
     }
 
     /**
-     * Matches one typing error, and words that are spelled out, such as {@code PEER_ADDRESS}. A wider match would refuse the
-     * variables of scripts: {@code REPLICAS} differs from {@code REPLACES} in two letters.
+     * Checks whether a name is a known name with one typo, or with an abbreviation spelled out, such as
+     * {@code PEER_ADDRESS}. A looser match would reject scripts' own variables: {@code REPLICAS} differs from
+     * {@code REPLACES} in only two letters.
      */
     private static boolean resembles(String name, String known) {
         return name.matches(known + "(ESS|ESSES|ECTORY|IFICATE|URATION|_?FILE|_?PATH)")

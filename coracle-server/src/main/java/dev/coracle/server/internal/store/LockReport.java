@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 
-/** Prints locks as a table or as JSON. Their texts come from any client, and must not control a terminal. */
+/** Formats locks as a table or as JSON. Their names and values come from clients, so control characters are escaped. */
 public final class LockReport {
     private static final List<String> HEAD =
             List.of("LOCK", "KIND", "STATE", "TOKEN", "PROCESS", "LEASE", "SINCE", "VALUE");
@@ -24,7 +24,7 @@ public final class LockReport {
 
     private LockReport() {}
 
-    /** A line for each holder and waiter. */
+    /** Returns a table with one line for each holder and each waiter. */
     public static List<String> table(List<LockState> locks, Instant now) {
         List<List<String>> rows = new ArrayList<>(List.of(HEAD));
         for (LockState lock : locks) {
@@ -70,16 +70,16 @@ public final class LockReport {
         return line.toString().stripTrailing();
     }
 
-    /** The beginning of a text, with escapes for the characters that move the cursor or cannot be seen. */
+    /** Truncates a string for display, and escapes its control and invisible characters. */
     public static String text(String raw) {
         String shown = Terminal.visible(raw.codePoints().limit(MAX_CHARACTERS));
         return raw.codePointCount(0, raw.length()) > MAX_CHARACTERS ? shown + "..." : shown;
     }
 
     /**
-     * One object in ASCII.
+     * Formats the locks as one JSON object that uses only ASCII.
      *
-     * @param more whether the list was cut off
+     * @param more whether the list was truncated
      */
     public static String json(List<LockState> locks, boolean more) throws JsonProcessingException {
         JsonMapper mapper =

@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of {@code store} that are about its member and its clients. */
+/** The options of the {@code store} command that configure its member and its client ports. */
 public final class StoreOptions extends MemberOptions {
     private static final String LISTEN = "--listen-client-urls";
     private static final String ADVERTISE = "--advertise-client-urls";
@@ -27,7 +27,10 @@ public final class StoreOptions extends MemberOptions {
     private static final String MOVE_LEADER = "--allow-move-leader";
     private static final String PROGRESS = "--watch-progress-notify-interval";
 
-    /** A lease, the key that names its process, and the key in the lock's queue, with room for their names. */
+    /**
+     * The approximate space that one lock needs: a lease, the key that names its process, and its key in the lock's
+     * queue.
+     */
     private static final int LOCK_BYTES = 1024;
 
     @Option(
@@ -86,13 +89,13 @@ public final class StoreOptions extends MemberOptions {
         super("store");
     }
 
-    /** The limit to give the cluster, or null to leave it. */
+    /** Returns the state size limit to set for the cluster, or null to keep the current limit. */
     public @Nullable Long maxStateBytes() {
         if (maxStateBytes != null && maxStateBytes < 0) {
             throw new IllegalArgumentException("--max-state-bytes: " + maxStateBytes + " must not be negative");
         }
         if (maxStateBytes != null && maxStateBytes < LOCK_BYTES) {
-            // Not refused: such a limit is a way to stop all growth.
+            // Only warn, because such a low limit is a valid way to stop all growth.
             Loggers.STORE.warn(
                     "--max-state-bytes: {} bytes leave hardly any room: even one lock may be refused as full. A number"
                             + " without a unit counts bytes; write a size such as 256MiB",
@@ -101,7 +104,10 @@ public final class StoreOptions extends MemberOptions {
         return maxStateBytes;
     }
 
-    /** The server for etcd's clients, checked as far as that is possible without a member; null if none is wanted. */
+    /**
+     * Returns a builder for the etcd-compatible server, validated as far as possible without a member, or null if that
+     * server is disabled.
+     */
     public EtcdServer.@Nullable Builder etcd() throws IOException {
         boolean encrypted = listenUrls.stream().anyMatch(url -> url.strip().startsWith("https:"));
         if ((clientAuthorities != null || noClientCertificates) && !encrypted) {
@@ -158,7 +164,10 @@ public final class StoreOptions extends MemberOptions {
         return files;
     }
 
-    /** Tries an address before the member starts: one that has joined and then cannot listen would be down for its cluster. */
+    /**
+     * Checks that an address can be bound, before the member starts. A member that joined and then could not listen
+     * would count as down in its cluster.
+     */
     private void probe(URI url) throws IOException {
         try (ServerSocket socket = new ServerSocket()) {
             HostPort address = HostPort.parse(url.getRawAuthority(), LISTEN);

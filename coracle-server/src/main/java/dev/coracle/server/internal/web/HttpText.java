@@ -9,7 +9,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
-/** Helpers for routes: parsing paths, and writing answers. */
+/** Helpers for parsing request paths and writing responses. */
 public final class HttpText {
     private HttpText() {}
 
@@ -19,38 +19,41 @@ public final class HttpText {
         routes.head(path, handler);
     }
 
-    /** Answers with a text. */
+    /** Responds with plain text. */
     public static void plain(Context context, String text) {
-        // What was stored is text, whatever it looks like to a browser.
+        // Keep browsers from interpreting a stored value as anything but text.
         context.header("X-Content-Type-Options", "nosniff")
                 .contentType("text/plain; charset=utf-8")
                 .result(text);
     }
 
-    /** Answers with JSON. */
+    /** Responds with JSON. */
     public static void json(Context context, String json) {
         context.contentType("application/json").result(json);
     }
 
-    /** A part of the path that is a number. */
+    /** Parses a path segment as an unsigned 64-bit integer. */
     public static long u64(String field, Context context, int segment) {
         return u64(field, segment(field, context, segment));
     }
 
-    /** A number of 64 bits without sign. */
+    /** Parses an unsigned 64-bit integer, or refuses the request with status 400. */
     public static long u64(String field, String text) {
         try {
             if (text.chars().allMatch(c -> c >= '0' && c <= '9')) {
                 return Long.parseUnsignedLong(text);
             }
         } catch (NumberFormatException e) {
-            // Falls through to the complaint: there is no digit, or the number has more than 64 bits.
+            // Fall through to the error below: the string has no digits, or the number exceeds 64 bits.
         }
         throw new HttpResponseException(
                 400, field + ": \"" + abbreviated(text) + "\" must be a whole number from 0 to 18446744073709551615");
     }
 
-    /** A part of the path. Javalin would decode what is no UTF-8 to replacement characters. */
+    /**
+     * Returns a percent-decoded path segment. Javalin's own decoding is not used, because it turns invalid UTF-8 into
+     * replacement characters.
+     */
     public static String segment(String field, Context context, int index) {
         return percentDecoded(field, context.req().getRequestURI().split("/", -1)[index]);
     }
@@ -81,7 +84,7 @@ public final class HttpText {
         }
     }
 
-    /** The beginning of a text that somebody sent, for a complaint. */
+    /** Truncates a client-supplied string for use in an error message. */
     public static String abbreviated(String text) {
         return text.length() <= 40 ? text : text.substring(0, 40) + "...";
     }

@@ -20,7 +20,11 @@ public final class MemberMeters implements AutoCloseable {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics garbageCollections = new JvmGcMetrics();
 
-    /** @param observer the observer that the member was built with */
+    /**
+     * Registers the meters of a member.
+     *
+     * @param observer the observer that the member was built with
+     */
     public MemberMeters(Raft<?, ?, ?> member, MemberObserver observer, MeterBinder stateMeters) {
         List.of(
                         new RaftMetrics(member, observer),
@@ -35,7 +39,7 @@ public final class MemberMeters implements AutoCloseable {
                 .forEach(meters -> meters.bindTo(registry));
     }
 
-    /** All of them in Prometheus's text format. */
+    /** Returns all metrics in Prometheus's text format. */
     public String scrape() {
         return registry.scrape();
     }

@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  * </table>
  */
 final class MemberRoutes {
-    /** Lists these requests and those of {@link MonitoringRoutes}, for the texts of 404 and 405. */
+    /** The list of these routes and those of {@link MonitoringRoutes}, for the bodies of 404 and 405 responses. */
     static final String USAGE = "GET /leader, /peers, /debug, /metrics, /health/live, /health/ready;"
             + " POST /snapshot, /leave, /leave_joint, /campaign, /transfer_leader/{id},"
             + " /demote/{term}/{leader_id}, /log/{levels}";
@@ -85,7 +85,7 @@ final class MemberRoutes {
     }
 
     private void leave(Context context) {
-        // A query could name another member than this one, which is the one that leaves.
+        // Refuse a query string: it might name another member, but this request always removes the local member.
         if (!Objects.requireNonNullElse(context.queryString(), "").isEmpty()) {
             UnreadParts.refuseQuery(context, "");
         }
@@ -114,7 +114,7 @@ final class MemberRoutes {
             throw new HttpResponseException(409, "this member is no voter, only voters can lead");
         }
         raft().campaign();
-        // The member answers in order: by now it has asked for votes, or it does not.
+        // The member handles requests in order, so it has started its campaign by now if it is going to.
         RaftStatus status = raft().status();
         if (status.role() == RoleName.FOLLOWER) {
             String id = Long.toUnsignedString(raft().id());

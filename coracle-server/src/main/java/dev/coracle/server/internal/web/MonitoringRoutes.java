@@ -39,7 +39,8 @@ final class MonitoringRoutes {
 
     private void monitor(Context context) {
         if (!endpoints.isSet()) {
-            // A start may wait long for its cluster. A liveness probe must not kill the process meanwhile.
+            // Report the process as live during startup, which may wait a long time for the cluster. A liveness probe
+            // must not kill it meanwhile.
             boolean asksForLife = context.path().equals(MonitoringEndpoints.LIVE);
             HttpText.plain(context.status(asksForLife ? 200 : 503), "this member is still starting");
             return;
@@ -52,7 +53,8 @@ final class MonitoringRoutes {
         pending.answer(
                 context,
                 () -> page.answer(context.req().getMethod(), context.path(), context::header),
-                // In a frame, another site could trick a visitor into pressing the buttons.
+                // Forbid framing, which another site could use to trick a visitor into pressing the buttons
+                // (clickjacking).
                 response -> respond(context.header("X-Frame-Options", "DENY"), response));
     }
 

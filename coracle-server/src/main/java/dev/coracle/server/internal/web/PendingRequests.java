@@ -7,7 +7,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Bounds the requests that wait for the cluster. Beyond the bound, the answer is 503. */
+/** Limits the number of HTTP requests that wait for the cluster. Further requests get status 503. */
 public final class PendingRequests {
     private final Semaphore requests;
 
@@ -15,7 +15,7 @@ public final class PendingRequests {
         requests = new Semaphore(maxRequests);
     }
 
-    /** Makes a request, unless too many are under way, and holds no thread until it is done. */
+    /** Starts a cluster request unless too many are pending, and responds asynchronously when it completes. */
     public <T> void answer(
             Context context, Supplier<? extends CompletableFuture<? extends T>> request, Consumer<? super T> onDone) {
         if (!requests.tryAcquire()) {

@@ -10,17 +10,20 @@ import io.javalin.http.MethodNotAllowedResponse;
 import io.javalin.http.NotFoundResponse;
 
 /**
- * Turns failures into answers with a text that says why.
+ * Converts failures into HTTP error responses with an explanatory message.
  *
- * <p>The status is 400 for a request that breaks a rule; 403 for a change that the {@link OriginGuard} refuses; 404 for an
- * unknown path; 405 with the methods that are served; 409 for a request that does not fit the member's state; 413 for a command
- * above the limit; and 503 if the request cannot be served now or its outcome is unknown, with the leader's address on a second
- * line where it is known.
+ * <p>The status is 400 for an invalid request; 403 for a change that the {@link OriginGuard} refuses; 404 for an
+ * unknown path; 405 for an unsupported method, with a list of the supported ones; 409 for a request that conflicts with
+ * the member's state; 413 for an oversized command; and 503 if the request cannot be served now or its outcome is
+ * unknown. A 503 response has the leader's address on a second line, if it is known.
  */
 final class Refusals {
     private Refusals() {}
 
-    /** Adds the guard against other sites and the exception handlers; {@code served} ends the texts of 404 and 405. */
+    /**
+     * Adds the cross-site request check and the exception handlers. {@code served} is appended to the bodies of 404 and
+     * 405 responses.
+     */
     static void addTo(RoutesConfig routes, String served) {
         routes.beforeMatched(Refusals::refuseOtherSites);
         routes.exception(RaftException.class, (failure, context) -> refuse(context, failure));

@@ -2,15 +2,18 @@ package dev.coracle.server.internal.web;
 
 import io.javalin.config.RoutesConfig;
 
-/** The requests that a command serves for its own state machine. */
+/** The HTTP routes that a server command provides for its own state machine. */
 public interface StateRoutes {
-    /** For a command that serves only the requests about its member. */
+    /** An empty set of routes, for a command that serves only the common member routes. */
     StateRoutes NONE = routes -> {};
 
     /** Adds the routes. */
     void addTo(RoutesConfig routes);
 
-    /** Lists the requests for the texts of 404 and 405. Unless it is empty, it ends with a semicolon and a space. */
+    /**
+     * Returns a list of the routes, for the bodies of 404 and 405 responses. Unless it is empty, it ends with a
+     * semicolon and a space.
+     */
     default String usage() {
         return "";
     }

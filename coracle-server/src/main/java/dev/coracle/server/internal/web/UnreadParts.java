@@ -8,12 +8,12 @@ import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.http.HttpURI;
 
 /**
- * Refuses parts of a request that its route does not read. Usually such parts are ignored. A route refuses them only where
- * ignoring them could destroy something: they may belong to the value of a write, or name another member than the one that would
- * leave. Each {@code hint} is appended to the text of the refusal.
+ * Refuses requests that have parts which their route does not read. Such parts are usually ignored. A route refuses
+ * them only where ignoring them could do damage: they may belong to the value of a write, or name a different member
+ * than the one that would leave. Each {@code hint} parameter is appended to the error message.
  */
 public final class UnreadParts {
-    /** What clients append to get past caches. */
+    /** The query parameter that clients append to bypass caches. */
     private static final Pattern CACHE_BUSTER = Pattern.compile("_=[0-9]+");
 
     private UnreadParts() {}

@@ -36,18 +36,18 @@ public final class WebApi implements AutoCloseable {
         });
     }
 
-    /** The port that is listened on. */
+    /** Returns the port on which the server listens. */
     public int port() {
         return server.port();
     }
 
-    /** Begins to answer requests for a member that has started. */
+    /** Starts serving requests, now that the member has started. */
     public void serve(Raft<?, ?, ?> raft, MemberMeters meters, StatusPage page) {
         monitoring.serve(raft, meters::scrape, page);
         member.serve(raft);
     }
 
-    /** Stops listening, and waits a little for the requests that are under way. */
+    /** Stops listening, and waits briefly for the requests in progress. */
     @Override
     public void close() {
         server.close();

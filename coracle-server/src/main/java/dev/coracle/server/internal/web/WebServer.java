@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * system's queue.
  */
 final class WebServer implements AutoCloseable {
-    /** How long a URL and the headers may be, in bytes; a value takes three for each byte that is escaped. */
+    /** The maximum size of a request's URL and headers in bytes. Each percent-encoded byte of a value takes three. */
     static final int MAX_HEADER_BYTES = 64 << 10;
 
     private static final int MAX_CONNECTIONS = 1_024;
@@ -36,7 +36,8 @@ final class WebServer implements AutoCloseable {
     private final Javalin javalin;
 
     static {
-        // It would print what it throws, with a stack trace. What happens in a request is logged by Refusals.
+        // Turn off Javalin's logger, which would also print each exception that it throws, with a stack trace. Refusals
+        // logs request failures.
         JavalinLogger.enabled = false;
     }
 
@@ -57,7 +58,7 @@ final class WebServer implements AutoCloseable {
             });
             return new WebServer(javalin.start(address.host(), address.port()));
         } catch (RuntimeException e) {
-            // Javalin wraps what the bind threw, more than once, and is stopped already.
+            // Javalin has already stopped, and has wrapped the bind exception several times.
             throw new IOException(address + ": " + root(e).getMessage(), e);
         }
     }
@@ -66,13 +67,14 @@ final class WebServer implements AutoCloseable {
         return javalin.port();
     }
 
-    /** Stops listening, and waits a little for the requests that are under way. */
+    /** Stops listening, and waits briefly for the requests in progress. */
     @Override
     public void close() {
         try {
             javalin.stop();
         } catch (RuntimeException e) {
-            // No reason to fail: the member is down by now, and whoever still waits learns nothing more.
+            // Only log this. The member has already stopped, so the remaining requests could not have been served
+            // anyway.
             Loggers.WEB.warn("Some requests were cut off: {}", root(e).toString());
         }
     }
@@ -88,7 +90,7 @@ final class WebServer implements AutoCloseable {
             response.setStatus(500);
             Loggers.WEB.error("A request failed", error);
         });
-        // Its queue is bounded by the number of connections: each has at most one job in it.
+        // The pool's queue is bounded by the number of connections, since each has at most one job in it.
         QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS, MAX_THREADS / 4, IDLE_THREAD_MILLIS);
         threads.setName("web");
         config.jetty.threadPool = threads;
@@ -99,13 +101,13 @@ final class WebServer implements AutoCloseable {
     private static void configureHttp(HttpConfiguration http) {
         http.setRequestHeaderSize(MAX_HEADER_BYTES);
         http.setSendServerVersion(false);
-        // Any text is a value, "..", "%2F" and ";" too. What Jetty guards against is confusion about which file or
-        // which context is meant: there are none here, and routes are matched on the path as it was sent.
+        // Allow any string as a value, including "..", "%2F" and ";". Jetty's checks prevent ambiguity about files and
+        // servlet contexts. This server has neither, and matches routes on the raw path.
         http.setUriCompliance(UriCompliance.UNSAFE);
     }
 
     private static void configureServer(Server server) {
-        // The members' port takes up to half of the file descriptors, and the log needs some.
+        // Leave file descriptors for the Raft port, which uses up to half of them, and for the log.
         int maxConnections = Math.min(MAX_CONNECTIONS, OpenFiles.free() / 4);
         server.addBean(new NetworkConnectionLimit(maxConnections, server));
         ErrorHandler errors = new BadMessages();
