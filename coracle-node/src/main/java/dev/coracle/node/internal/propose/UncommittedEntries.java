@@ -27,7 +27,7 @@ public final class UncommittedEntries {
     /** The charged batches, in ascending index order. */
     private final ArrayDeque<Charge> charges = new ArrayDeque<>();
 
-    /** The bytes that were taken for the next batch. */
+    /** The bytes that have been reserved for the next batch. */
     private long batchBytes;
 
     /** Whether the log may hold uncommitted entries that have not been charged to the budget. */
