@@ -8,11 +8,11 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import org.jspecify.annotations.Nullable;
 
-/** What programs do with the folders that they work in. */
+/** Helpers for the working directories of the example programs. */
 public final class Folders {
     private Folders() {}
 
-    /** Deletes a folder with all that is in it; links are deleted, and not followed. */
+    /** Deletes a directory recursively. Symbolic links are deleted, not followed. */
     public static void delete(Path folder) throws IOException {
         Files.walkFileTree(folder, new SimpleFileVisitor<>() {
             @Override

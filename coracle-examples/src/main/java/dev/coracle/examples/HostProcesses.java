@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/** Three hosts on free ports, and those that join them. Their standard input is a pipe from this process, so they end when it does. */
+/**
+ * Runs three host processes on free ports, and any hosts that join them later. Their standard input is a pipe from this
+ * process, so they exit when it does.
+ */
 public final class HostProcesses implements AutoCloseable {
     private final Path folder;
     private final Class<?> program;
@@ -21,15 +24,16 @@ public final class HostProcesses implements AutoCloseable {
     private final Map<String, Process> processes = new HashMap<>();
 
     /**
-     * Picks the ports. The data and the logs will be in {@code folder}.
+     * Picks three free ports. The hosts' data and logs will be stored in {@code folder}.
      *
-     * @param program takes its directory, its address, and the addresses of all three
+     * @param program the host's main class, whose arguments are its directory, its address, and the addresses of the
+     *     three initial hosts
      */
     public HostProcesses(Path folder, Class<?> program) throws IOException {
         this.folder = folder;
         this.program = program;
         InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
-        // All are held at once, so that they differ.
+        // Keep all three sockets open together, so that their ports differ.
         try (ServerSocket first = new ServerSocket(0, 1, loopback);
                 ServerSocket second = new ServerSocket(0, 1, loopback);
                 ServerSocket third = new ServerSocket(0, 1, loopback)) {
@@ -50,12 +54,12 @@ public final class HostProcesses implements AutoCloseable {
         return folder.resolve("host-" + (1 + (joiner < 0 ? addresses.indexOf(address) : addresses.size() + joiner)));
     }
 
-    /** Starts a host, for the first time or again. */
+    /** Starts or restarts a host. */
     public void start(String address) throws IOException {
         start(address, List.of());
     }
 
-    /** The same with further options for its JVM. */
+    /** Starts or restarts a host with additional JVM options. */
     public void start(String address, List<String> jvmOptions) throws IOException {
         List<String> options = new ArrayList<>(ThisProgram.SMALL);
         options.addAll(jvmOptions);
@@ -72,7 +76,7 @@ public final class HostProcesses implements AutoCloseable {
                         .start());
     }
 
-    /** Starts a further host, whose address is not among the three. */
+    /** Starts an additional host on a new address. */
     public void add() throws IOException {
         String address;
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByAddress(new byte[] {127, 0, 0, 1}))) {
@@ -82,7 +86,10 @@ public final class HostProcesses implements AutoCloseable {
         start(address);
     }
 
-    /** Ends a host's input, so that it hands its groups over, and waits for its end. */
+    /**
+     * Stops a host gracefully by closing its standard input, so that it hands over its groups, and waits for it to
+     * exit.
+     */
     public void stop(String address, Duration timeout) throws IOException, InterruptedException {
         Process process = Objects.requireNonNull(processes.get(address));
         process.getOutputStream().close();
@@ -91,7 +98,7 @@ public final class HostProcesses implements AutoCloseable {
         }
     }
 
-    /** Sends SIGKILL, and waits for the end. */
+    /** Kills a host with SIGKILL, and waits for it to exit. */
     public void kill(String address) {
         Objects.requireNonNull(processes.get(address))
                 .destroyForcibly()

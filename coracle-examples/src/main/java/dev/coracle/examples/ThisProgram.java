@@ -5,17 +5,18 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** This program again, for processes of its own. */
+/** Builds the command lines that start child JVMs of this program. */
 public final class ThisProgram {
-    /** Options for a JVM that starts quickly beside several others. */
+    /** JVM options for a small process that starts quickly alongside several others. */
     public static final List<String> SMALL = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m");
 
     private ThisProgram() {}
 
     /**
-     * The command that runs {@code mainClass} by the Java and on the class path of this process; arguments may follow.
+     * Returns the command that runs {@code mainClass} with this process's JVM and class path. Program arguments may be
+     * appended.
      *
-     * @param jvmOptions what the JVM is to know besides
+     * @param jvmOptions additional JVM options
      */
     public static List<String> command(List<String> jvmOptions, String mainClass) {
         return command(jvmOptions, System.getProperty("java.class.path"), mainClass);
@@ -27,7 +28,8 @@ public final class ThisProgram {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(jvmOptions);
         for (String option : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
-            // What is denied here is denied there. Not all options: a debugger's port is taken already.
+            // Pass on the restrictions on sun.misc.Unsafe. Other options are not inherited, because a debugger's port,
+            // for example, is already in use.
             if (option.startsWith("--sun-misc-unsafe")) {
                 command.add(option);
             }

@@ -1,4 +1,4 @@
-/** What the example programs share. */
+/** Helpers shared by the example programs. */
 @NullMarked
 package dev.coracle.examples;
 

@@ -18,14 +18,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The accounts of one shard. Only accounts that were opened take money.
+ * The state machine for the accounts of one shard. Only opened accounts accept money.
  *
  * @deprecated the demo uses the entity {@code Account} in {@code dev.coracle.examples.ledger}
  */
 @Deprecated
 public final class Accounts
         implements ActiveStateMachine<Accounts.Request, Long>, QueryableStateMachine<Accounts.Request, Long> {
-    /** The commands and queries. Each gives a balance, unless it says otherwise. */
+    /** A command or query. Its result is a balance unless documented otherwise. */
     public sealed interface Request {}
 
     /** Opens an account with some money. */
@@ -50,13 +50,13 @@ public final class Accounts
     /** Asks for the number of an account's bookings. */
     public record Bookings(String account) implements Request {}
 
-    /** The event of each change of a balance, numbered for its account. */
+    /** The event published for each balance change. Bookings are numbered per account. */
     public record Booked(String account, long number, long cents) {}
 
     /** One account. */
     public record Account(long cents, long bookings) {}
 
-    /** The state, as a snapshot has it. */
+    /** The state as stored in a snapshot. */
     public record Books(Map<String, Account> accounts) {}
 
     private static final int MAX_HOLD_DAYS = 365;
@@ -122,7 +122,7 @@ public final class Accounts
         throw new CommandRefusedException(request + " is not allowed");
     }
 
-    /** Money for an account that does not exist goes back. */
+    /** Refunds a credit that was returned because its target account does not exist. */
     @Override
     public Optional<Request> onReturned(Returned message) {
         return message.commandFor(SHARDS).map(Credit.class::cast).map(Credit::refund);
@@ -136,7 +136,7 @@ public final class Accounts
         return account;
     }
 
-    /** A refusal also takes back the effects of its command. */
+    /** Changes a balance and publishes the booking. Refusing the command also discards its effects. */
     private long book(String name, Account before, long cents, Effects<Request> effects) {
         Account after = new Account(before.cents + cents, before.bookings + 1);
         if (after.cents < 0) {

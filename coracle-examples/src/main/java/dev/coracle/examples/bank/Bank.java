@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * The bank from outside of its hosts: it opens the accounts, lets customers in, and counts the money.
+ * The bank's client, which opens the accounts, runs the customers' workload, and audits the balances.
  *
  * @deprecated the demo uses {@link dev.coracle.examples.ledger.Ledger}
  */
@@ -32,7 +32,7 @@ public final class Bank {
     private final Shards<Accounts.Request, Long> shards;
     private final Path statement;
 
-    /** Takes the file to which the hosts publish the bookings. */
+    /** Creates a client. {@code statement} is the file to which the hosts publish the bookings. */
     public Bank(HostClient client, Path statement) {
         this.client = client;
         this.statement = statement;
@@ -48,19 +48,20 @@ public final class Bank {
         }
     }
 
-    /** Starts a load with so many pending requests. */
+    /** Starts a workload that keeps {@code inFlight} requests pending. */
     public Customers serve(int inFlight) {
         return new Customers(shards, inFlight);
     }
 
     /**
-     * Waits until no money is on its way, and compares the balances with each other and with the published bookings.
+     * Waits until no money is in transit, and compares the balances with each other and with the published bookings.
      *
      * @return the number of bookings
-     * @throws IOException if money or an event is missing or doubled
+     * @throws IOException if money or an event is missing or duplicated
      */
     public long audit() throws IOException, InterruptedException, ExecutionException {
-        // A shard that was asked early may get a message from one that is asked later, and answer it with a return.
+        // Check several times: a shard that was checked early may then get a message from a shard that is checked
+        // later, and return it.
         for (int round = 0; round < 3; round++) {
             await(
                     "the effects were not carried out",
@@ -96,7 +97,10 @@ public final class Bank {
                 .join();
     }
 
-    /** The cents by account and number. A booking after the restore replaces one that was lost with the hosts, since its id is greater. */
+    /**
+     * Reads the published amounts in cents, by account and booking number. A booking made after the restore has a
+     * greater event ID, so it replaces one that was lost with the hosts.
+     */
     private static Map<String, Long> readStatement(Path file) throws IOException {
         Map<String, Long> cents = new HashMap<>();
         for (String line : new TreeSet<>(Files.readAllLines(file))) {

@@ -28,7 +28,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code coracle demo bank}. */
+/** The {@code coracle demo bank} command. */
 @Command(
         name = "bank",
         description =
@@ -43,18 +43,19 @@ public final class BankDemo implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help message and exit.")
-    @SuppressWarnings("unused") // The parser ends when it is set.
+    @SuppressWarnings("unused") // Only picocli reads it.
     private boolean help;
 
     @Spec
     private CommandSpec spec;
 
-    /** For picocli. */
+    /** Creates the command. Called by picocli. */
     public BankDemo() {}
 
     @Override
     public Integer call() throws IOException {
-        // The archive lacks RocksDB, and the command line says what to do only if this process misses it.
+        // Load RocksDB here to fail early. The archive does not include it, and the command line explains the remedy
+        // only if this process finds it missing.
         Class<?> unused = RocksDB.class;
         Signals.onStop(Thread.currentThread()::interrupt);
         Path folder = Files.createTempDirectory("coracle-bank-");
@@ -88,7 +89,7 @@ public final class BankDemo implements Callable<Integer> {
                 payers.await(REQUESTS);
                 hosts.kill(victim);
                 payers.await(REQUESTS);
-                // The hosts that start need the processors.
+                // Slow the payers down, because the restarting hosts need the CPU.
                 payers.setPause(Duration.ofMillis(500));
                 deploy(hosts, client, victim);
                 payers.setPause(Duration.ZERO);
@@ -122,7 +123,9 @@ public final class BankDemo implements Callable<Integer> {
         }
     }
 
-    /** A remark would mean that a group has too few voters so far. */
+    /**
+     * Waits until a host can be stopped without any remark, which would mean that a group has too few voters so far.
+     */
     private static void awaitCanStop(HostClient client, String address)
             throws IOException, InterruptedException, ExecutionException {
         Ledger.await(

@@ -37,7 +37,7 @@ public final class BankHost {
                 .publisher(Accounts.BOOKINGS, Publisher.blocking(events -> append(events, statement)));
     }
 
-    /** Takes the data directory, this host's address, and the addresses of all three. */
+    /** Runs a host. The arguments are the data directory, this host's address, and the addresses of all three hosts. */
     public static void main(String[] arguments) throws StartException, StorageException, IOException {
         Path directory = Path.of(arguments[0]);
         RaftHostBuilder builder = RaftHost.builder()
@@ -50,7 +50,10 @@ public final class BankHost {
         }
     }
 
-    /** One write for each line keeps the lines of several processes apart. */
+    /**
+     * Appends bookings to the file. Each line is written in one call, so that the lines of several processes do not
+     * interleave.
+     */
     private static void append(List<Event<Accounts.Booked>> events, Path file) throws IOException {
         try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
             for (Event<Accounts.Booked> event : events) {

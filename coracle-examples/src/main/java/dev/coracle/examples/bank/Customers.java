@@ -60,7 +60,7 @@ public final class Customers implements AutoCloseable {
         }
     }
 
-    /** Waits until so many further requests have succeeded. */
+    /** Waits until the given number of additional requests have succeeded. */
     void await(int requests, Duration timeout) throws IOException, InterruptedException {
         var unused = answered.drainPermits();
         if (!answered.tryAcquire(requests, timeout.toSeconds(), TimeUnit.SECONDS)) {

@@ -6,14 +6,14 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** A number that members agree on. A command adds to it, and its proposer gets the sum. */
+/** A replicated counter. Each command adds a number, and returns the new sum. */
 public final class Counter implements StateMachine<Long, Long> {
     private long value;
 
-    /** A counter at 0. */
+    /** Creates a counter with the value 0. */
     public Counter() {}
 
-    /** The sum of what was applied. */
+    /** Returns the sum of all applied numbers. */
     public long value() {
         return value;
     }

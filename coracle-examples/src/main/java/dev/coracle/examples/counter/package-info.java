@@ -1,4 +1,4 @@
-/** The smallest state machine: what the README shows. */
+/** A minimal state machine: a replicated counter. */
 @NullMarked
 package dev.coracle.examples.counter;
 

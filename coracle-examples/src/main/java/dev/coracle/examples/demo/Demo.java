@@ -62,7 +62,7 @@ public final class Demo implements Callable<Integer> {
 
     private final String mainClass;
     private final Web web = new Web(Web.PATIENT);
-    /** Also read by the shutdown hook's thread. */
+    /** The member processes. The shutdown hook's thread also reads this list. */
     private final List<MemstoreProcess> members = new CopyOnWriteArrayList<>();
 
     private final List<Row> table = new ArrayList<>();
@@ -80,32 +80,36 @@ public final class Demo implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help message and exit.")
-    @SuppressWarnings("unused") // The parser ends when it is set.
+    @SuppressWarnings("unused") // Only picocli reads it.
     private boolean help;
 
     @Spec
     private CommandSpec spec;
 
-    /** Who was killed, by which id it was known, and when. */
+    /** The process that was killed, its member ID, and the time of the kill. */
     private record Kill(MemstoreProcess victim, long id, long atNanos) {}
 
-    /** A line of the table: what was looked at, what was found, whether it had to hold and does, how long it took. */
+    /**
+     * One row of the result table: what was checked, what was found, whether a required condition held, and how long it
+     * took.
+     */
     private record Row(
             String what,
             String found,
             @Nullable Boolean held,
             @Nullable Duration took) {}
 
-    /** Something that is asked again and again. */
+    /** A condition that is polled until it holds. */
     @FunctionalInterface
     private interface Condition {
         boolean holds() throws InterruptedException, DemoFailedException;
     }
 
     /**
-     * A command that has no arguments yet.
+     * Creates the command, whose arguments picocli sets later.
      *
-     * @param mainClass a class on this process's class path whose {@code main} takes {@code memstore} as its first argument
+     * @param mainClass a class on this process's class path whose {@code main} takes {@code memstore} as its first
+     *     argument
      */
     public Demo(String mainClass) {
         this.mainClass = mainClass;
@@ -123,7 +127,7 @@ public final class Demo implements Callable<Integer> {
 
     private int demonstrate(Path folder) throws IOException {
         Signals.onStop(Thread.currentThread()::interrupt);
-        // For a JVM whose signals cannot be handled, and for whatever else calls exit.
+        // Kill the members on any other exit too, for example on a JVM that cannot handle signals.
         Runtime.getRuntime().addShutdownHook(new Thread(() -> members.forEach(MemstoreProcess::kill), "demo-kill"));
         int status = INTERRUPTED;
         try {
@@ -133,7 +137,7 @@ public final class Demo implements Callable<Integer> {
                 new CountDownLatch(1).await();
             }
         } catch (InterruptedException e) {
-            // Told to end: the status is what was known by then.
+            // A signal interrupted the demo. Keep the exit status determined so far.
         } catch (IOException | DemoFailedException e) {
             status = CommandLine.ExitCode.SOFTWARE;
             print(String.valueOf(e.getMessage()));
@@ -184,7 +188,7 @@ public final class Demo implements Callable<Integer> {
         return table.stream().noneMatch(row -> Boolean.FALSE.equals(row.held));
     }
 
-    /** Starts the first, which makes the cluster, and then the others, which join it at the same time. */
+    /** Starts the first member, which creates the cluster, and then the others, which join concurrently. */
     private void startMembers(Path folder) throws IOException, InterruptedException, DemoFailedException {
         for (int number = 1; number <= 3; number++) {
             members.add(new MemstoreProcess(
@@ -223,7 +227,7 @@ public final class Demo implements Callable<Integer> {
         process.start(process == first ? List.of() : List.of("--peer-addr", first.raftAddress()));
     }
 
-    /** Waits until a process answers and knows a leader; false if it ends instead. */
+    /** Waits until a process responds and knows a leader. Returns false if the process exits instead. */
     private boolean isReady(MemstoreProcess process) throws InterruptedException, DemoFailedException {
         await(
                 "member " + process.number() + " starts",
@@ -231,7 +235,9 @@ public final class Demo implements Callable<Integer> {
         return process.isAlive();
     }
 
-    /** Writes all keys; when the half is acknowledged, kills the leader and watches how the others go on. */
+    /**
+     * Writes all keys, kills the leader when half of them are acknowledged, and records how the other members recover.
+     */
     private List<Row> writeAndKill(Writers writers) throws InterruptedException, DemoFailedException {
         print("Writing %,d keys through all three", KEYS);
         long begin = System.nanoTime();
@@ -300,7 +306,7 @@ public final class Demo implements Callable<Integer> {
         });
     }
 
-    /** Compares the states of the three, and reads back every acknowledged key. */
+    /** Compares the states of the three members, and reads back every acknowledged key. */
     private List<Row> verify(Writers writers) throws InterruptedException {
         print("Comparing the three, and reading back what was acknowledged");
         Set<String> states = new LinkedHashSet<>();
@@ -316,7 +322,7 @@ public final class Demo implements Callable<Integer> {
         long begin = System.nanoTime();
         List<Integer> lost = new ArrayList<>();
         for (int key : writers.acknowledged()) {
-            // From all in turn: each must give, or get, what any of them has acknowledged.
+            // Read from each member in turn, since every member must return what any member has acknowledged.
             Web.Answer answer = web.get(members.get(key % members.size()), "/store/" + key);
             if (!answer.isOk() || !answer.text().equals(Writers.value(key))) {
                 lost.add(key);
@@ -360,13 +366,13 @@ public final class Demo implements Callable<Integer> {
         print("  curl -X POST %s/campaign", members.get(1).url());
     }
 
-    /** The process of the member that leads; asks {@code candidates}, and waits while none of them knows. */
+    /** Returns the leader's process, waiting until one of the {@code candidates} reports that it leads. */
     private MemstoreProcess leader(List<MemstoreProcess> candidates) throws InterruptedException, DemoFailedException {
         AtomicReference<@Nullable MemstoreProcess> found = new AtomicReference<>();
         await("one of the members leads", () -> {
             for (MemstoreProcess candidate : candidates) {
                 OptionalLong leader = web.leader(candidate);
-                // It must say so itself: what others know may be out of date.
+                // Accept only a member that names itself as leader, because the others' view may be stale.
                 if (leader.isPresent() && leader.getAsLong() == id(candidate)) {
                     found.set(candidate);
                     return true;
@@ -381,7 +387,7 @@ public final class Demo implements Callable<Integer> {
         return web.json(member, "/debug").path("node_id").asLong();
     }
 
-    /** Asks a member something. */
+    /** A predicate that queries a member. */
     @FunctionalInterface
     private interface Question {
         boolean isTrueOf(MemstoreProcess member) throws InterruptedException;
@@ -410,9 +416,10 @@ public final class Demo implements Callable<Integer> {
         }
     }
 
-    /** Leaves no process behind. */
+    /** Stops all member processes, and waits for them to exit. */
     private void end() {
-        // A signal that came before asked for just this; one that comes now makes the waits below short.
+        // Clear the interrupt from an earlier signal, which asked for this shutdown. A new signal cuts the waits below
+        // short.
         Thread.interrupted();
         members.forEach(MemstoreProcess::stop);
         members.forEach(MemstoreProcess::awaitEnd);

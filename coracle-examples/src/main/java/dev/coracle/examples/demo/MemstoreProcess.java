@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A memstore in a process of its own, on two ports that were free a moment ago. Its standard input is a pipe from this
- * process: it ends when this process does, however that ends.
+ * A memstore member in a child process, on two free ports. Its standard input is a pipe from this process, so it exits
+ * whenever this process does.
  */
 public final class MemstoreProcess {
     private static final int TAIL_LINES = 8;
@@ -29,16 +29,16 @@ public final class MemstoreProcess {
     private final List<String> launch;
     private String raftAddress = "";
     private String webAddress = "";
-    /** Set by the main thread, killed by others too. */
+    /** The child process. Set by the main thread; other threads may kill it. */
     private volatile @Nullable Process process;
 
     /**
-     * A process that is not started yet.
+     * Creates a process that is not started yet.
      *
-     * @param number which of the members it is, for people
-     * @param directory where its data go
-     * @param log where its output goes, behind what is there
-     * @param launch the command that runs {@code memstore} if that is its next argument
+     * @param number the member's number, for display
+     * @param directory the member's data directory
+     * @param log the file to which the process's output is appended
+     * @param launch the command line to which {@code memstore} and its options are appended
      */
     public MemstoreProcess(int number, Path directory, Path log, List<String> launch) {
         this.number = number;
@@ -47,36 +47,36 @@ public final class MemstoreProcess {
         this.launch = List.copyOf(launch);
     }
 
-    /** Which of the members it is. */
+    /** Returns the member's number, for display. */
     public int number() {
         return number;
     }
 
-    /** Where the other members reach it. */
+    /** Returns the address at which the other members reach this member. */
     public String raftAddress() {
         return raftAddress;
     }
 
-    /** Where its web API is, beginning with {@code http://}. */
+    /** Returns the base URL of the member's web API. */
     public String url() {
         return "http://" + webAddress;
     }
 
-    /** Where its output goes. */
+    /** Returns the file that receives the process's output. */
     public Path log() {
         return log;
     }
 
-    /** Tells it where to listen from its next start on. */
+    /** Sets the Raft and web addresses for the next start. */
     public void listenAt(String raft, String web) {
         raftAddress = raft;
         webAddress = web;
     }
 
-    /** Picks two ports that are free. Another process may take one before this one's does: {@link #lostItsAddress}. */
+    /** Picks two free ports. Another process may take one before this member binds it; see {@link #lostItsAddress}. */
     public void pickPorts() throws IOException {
         InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
-        // Both are held at once, so that they differ.
+        // Keep both sockets open together, so that their ports differ.
         try (ServerSocket raft = new ServerSocket(0, 1, loopback);
                 ServerSocket web = new ServerSocket(0, 1, loopback)) {
             listenAt("127.0.0.1:" + raft.getLocalPort(), "127.0.0.1:" + web.getLocalPort());
@@ -84,9 +84,9 @@ public final class MemstoreProcess {
     }
 
     /**
-     * Starts the process, for the first time or again.
+     * Starts or restarts the process.
      *
-     * @param options of {@code memstore}, besides those for its addresses and its data
+     * @param options the {@code memstore} options other than the addresses and the data directory
      */
     public void start(List<String> options) throws IOException {
         List<String> command = new ArrayList<>(launch);
@@ -96,22 +96,22 @@ public final class MemstoreProcess {
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-        // Options in the environment are for members of the user's own clusters.
+        // Remove the options in the environment, which are meant for the user's own clusters.
         builder.environment().keySet().removeIf(name -> name.startsWith("CORACLE_") && !name.equals("CORACLE_LOG"));
         process = builder.start();
     }
 
-    /** Whether it runs; also while it is stopped by SIGSTOP. */
+    /** Checks whether the process is alive, which includes being suspended by SIGSTOP. */
     public boolean isAlive() {
         return process != null && process.isAlive();
     }
 
-    /** The id that the system knows it by; of its last life, if it has ended. */
+    /** Returns the process ID of the current or most recent run. */
     public long pid() {
         return started().pid();
     }
 
-    /** What it ended with; 128 and the signal's number if it was killed. */
+    /** Returns the exit status, which is 128 plus the signal's number if the process was killed. */
     public int exitStatus() {
         return started().exitValue();
     }
@@ -120,26 +120,26 @@ public final class MemstoreProcess {
         return Objects.requireNonNull(process, "not started yet");
     }
 
-    /** Whether it has ended because one of its ports was taken. */
+    /** Checks whether the process exited because one of its ports was in use. */
     public boolean lostItsAddress() {
         return !isAlive() && tail().contains(MemstoreCommand.CANNOT_LISTEN);
     }
 
-    /** Ends it as a power cut would: SIGKILL, which no program can catch. */
+    /** Kills the process with SIGKILL, which simulates a crash. */
     public void kill() {
         if (process != null) {
             process.destroyForcibly();
         }
     }
 
-    /** Asks it to end. */
+    /** Asks the process to shut down. */
     public void stop() {
         if (process != null) {
             process.destroy();
         }
     }
 
-    /** Waits until it has ended, for a while; then it is killed. */
+    /** Waits for the process to exit, and kills it after a timeout. */
     public void awaitEnd() {
         if (process == null) {
             return;
@@ -149,13 +149,13 @@ public final class MemstoreProcess {
                 process.destroyForcibly().waitFor(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             }
         } catch (InterruptedException e) {
-            // Asked a second time, and more urgently.
+            // The wait was interrupted, so kill the process immediately.
             process.destroyForcibly();
             Thread.currentThread().interrupt();
         }
     }
 
-    /** The last lines that it has printed. */
+    /** Returns the last lines of the process's output. */
     public String tail() {
         try {
             List<String> lines = Files.exists(log)

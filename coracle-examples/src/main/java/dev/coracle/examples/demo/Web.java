@@ -12,11 +12,11 @@ import java.time.Duration;
 import java.util.OptionalLong;
 
 /**
- * Talks to the web APIs of members. What does not answer gives empty values: that is expected of a killed process. Nothing
- * is sent twice but what only reads.
+ * An HTTP client for the members' web APIs. An unresponsive member yields empty values instead of exceptions, since the
+ * demo kills processes. Only reads are ever retried.
  */
 public final class Web {
-    /** A little more than a member takes to give up. */
+    /** A client timeout slightly longer than a member's own request timeout. */
     public static final Duration PATIENT = Duration.ofSeconds(7);
 
     private final Duration timeout;
@@ -27,43 +27,43 @@ public final class Web {
     private final ObjectMapper json = new ObjectMapper();
 
     /**
-     * Knows nobody yet.
+     * Creates a client.
      *
-     * @param timeout how long an answer is waited for
+     * @param timeout how long to wait for a response
      */
     public Web(Duration timeout) {
         this.timeout = timeout;
     }
 
     /**
-     * What a request got.
+     * The outcome of a request.
      *
-     * @param status the status, or {@link #LOST} or {@link #NOT_SENT}
-     * @param text the answer, or what went wrong
+     * @param status the HTTP status, or {@link #LOST} or {@link #NOT_SENT}
+     * @param text the response body, or an error message
      */
     public record Answer(int status, String text) {
-        /** There was no answer: what became of the request is not known. */
+        /** The status for a request that got no response, so that its outcome is unknown. */
         public static final int LOST = 0;
-        /** The connection was refused, so the request never went out. */
+        /** The status for a request that was never sent, because the connection was refused. */
         public static final int NOT_SENT = -1;
 
-        /** Whether it was done. */
+        /** Checks whether the request succeeded. */
         public boolean isOk() {
             return status == 200;
         }
     }
 
-    /** Gets what is at {@code path}. */
+    /** Sends a GET request to a member. */
     public Answer get(MemstoreProcess member, String path) throws InterruptedException {
         return send(HttpRequest.newBuilder(URI.create(member.url() + path)).GET());
     }
 
-    /** Puts nothing at {@code path}, which says it all. */
+    /** Sends a PUT request without a body; the value is part of {@code path}. */
     public Answer put(MemstoreProcess member, String path) throws InterruptedException {
         return send(HttpRequest.newBuilder(URI.create(member.url() + path)).PUT(HttpRequest.BodyPublishers.noBody()));
     }
 
-    /** Asks for what is at {@code path} to be done. */
+    /** Sends a POST request without a body. */
     public Answer post(MemstoreProcess member, String path) throws InterruptedException {
         return send(HttpRequest.newBuilder(URI.create(member.url() + path)).POST(HttpRequest.BodyPublishers.noBody()));
     }
@@ -80,7 +80,7 @@ public final class Web {
         }
     }
 
-    /** The JSON at {@code path}, or a node that has no fields. */
+    /** Returns the JSON at {@code path}, or a missing node if the request fails. */
     public JsonNode json(MemstoreProcess member, String path) throws InterruptedException {
         Answer answer = get(member, path);
         try {
@@ -90,7 +90,7 @@ public final class Web {
         }
     }
 
-    /** Whom {@code member} takes for the leader. */
+    /** Returns the leader's ID according to {@code member}, or an empty value if the request fails. */
     public OptionalLong leader(MemstoreProcess member) throws InterruptedException {
         Answer answer = get(member, "/leader");
         return answer.isOk() ? OptionalLong.of(Long.parseUnsignedLong(answer.text())) : OptionalLong.empty();

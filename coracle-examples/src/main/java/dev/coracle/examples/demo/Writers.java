@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * Writes keys through all members at once and notes which were acknowledged. A write that was not is sent again, to the
- * next member: that may store it twice, and storing the same value twice is storing it.
+ * Writes keys through all members concurrently, and records which writes were acknowledged. An unacknowledged write is
+ * retried on the next member, which is safe because storing the same value twice is idempotent.
  */
 final class Writers implements AutoCloseable {
     private static final int PAUSE_MILLIS = 20;
@@ -31,13 +31,13 @@ final class Writers implements AutoCloseable {
     private final AtomicIntegerArray byMember;
     private final Set<Integer> acknowledged = new ConcurrentSkipListSet<>();
 
-    /** What happens when half of the writes are acknowledged. */
+    /** The action to run when half of the writes are acknowledged. */
     @FunctionalInterface
     interface Halfway {
         void run() throws Exception;
     }
 
-    /** Writers for the keys from 0 to {@code keys} - 1; one thread for each member. */
+    /** Creates writers for the keys from 0 to {@code keys} - 1, with one thread per member. */
     Writers(Web web, List<MemstoreProcess> members, int keys) {
         this.web = web;
         this.members = members;
@@ -50,12 +50,12 @@ final class Writers implements AutoCloseable {
         });
     }
 
-    /** The value that belongs to a key. */
+    /** Returns the value that is written for a key. */
     static String value(int key) {
         return "value-" + key;
     }
 
-    /** Begins; {@code halfway} is run by one of the writers while the others go on. */
+    /** Starts writing. One of the writers runs {@code halfway} while the others continue. */
     void start(Halfway halfway) {
         for (int i = 0; i < members.size(); i++) {
             int first = i;
@@ -108,7 +108,7 @@ final class Writers implements AutoCloseable {
         return acknowledged;
     }
 
-    /** How many times a write had to be sent again. */
+    /** Returns the number of retried writes. */
     int repeated() {
         return repeated.get();
     }

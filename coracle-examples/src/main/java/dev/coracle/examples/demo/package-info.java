@@ -1,4 +1,4 @@
-/** Three memstore processes, one of which is killed while it leads. */
+/** A demo that runs three memstore processes and kills the leader. */
 @NullMarked
 package dev.coracle.examples.demo;
 

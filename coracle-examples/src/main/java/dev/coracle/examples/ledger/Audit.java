@@ -15,13 +15,16 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
-/** Compares the accounts with what their callers were told, and with the published bookings. Thread-safe. */
+/** Checks the accounts against the responses that callers received, and against the published bookings. Thread-safe. */
 final class Audit {
     static final List<String> CUSTOMERS =
             IntStream.range(0, 40).mapToObj(i -> "customer-" + i).toList();
     static final long OPENING_CENTS = 100_000;
 
-    /** The accounts once each confirmed command, timer and message has run exactly once. Empty if somebody else has opened them. */
+    /**
+     * The expected accounts after each acknowledged command, timer and message has run exactly once. Empty if another
+     * client opened the accounts.
+     */
     private final Map<String, Account> expected = new TreeMap<>();
 
     private final Map<Long, Long> transfersByFee = new TreeMap<>();
@@ -46,7 +49,10 @@ final class Audit {
         return new TreeMap<>(transfersByFee);
     }
 
-    /** Returns the number of bookings. One that was published after a restore replaces an earlier one of its number. */
+    /**
+     * Checks the accounts, and returns the number of bookings. A booking published after a restore replaces an earlier
+     * one with the same number.
+     */
     synchronized long check(Map<String, Account> accounts, List<Booking> published) throws IOException {
         Map<String, Long> cents = new HashMap<>();
         published.forEach(booking -> cents.put(booking.account() + " " + booking.number(), booking.cents()));

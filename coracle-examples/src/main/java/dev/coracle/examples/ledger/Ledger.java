@@ -15,16 +15,19 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The bank from outside of its hosts: it opens the accounts, starts payers, and counts the money. */
+/** The bank's client, which opens the accounts, starts the payers, and audits the balances. */
 public final class Ledger {
-    /** How long the hosts may take for anything. */
+    /** The timeout for any operation on the hosts. */
     public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    /** The money of all accounts together. */
+    /** The total balance of all accounts, in cents. */
     public static final long TOTAL_CENTS = Audit.OPENING_CENTS * Audit.CUSTOMERS.size();
 
     private static final int POLL_MILLIS = 100;
-    /** Shards are asked one by one, and can miss work that moves between them: a message leaves and runs, then its refund, and the event leaves. */
+    /**
+     * The number of times that all shards are checked for pending work. Shards are checked one by one, so a single pass
+     * can miss work that moves between them: a message, then its refund, and then the event.
+     */
     private static final int QUIET_ROUNDS = 5;
 
     private final HostClient client;
@@ -32,7 +35,7 @@ public final class Ledger {
     private final Statement statement;
     private final Audit audit = new Audit();
 
-    /** Takes the file to which the hosts publish the bookings. */
+    /** Creates a client. {@code statement} is the file to which the hosts publish the bookings. */
     public Ledger(HostClient client, Path statement) {
         this.client = client;
         this.statement = new Statement(statement);
@@ -53,18 +56,21 @@ public final class Ledger {
         return accounts.of(name).call(open, Once.key("open")).thenAccept(booking -> audit.onConfirmed(open, booking));
     }
 
-    /** Starts so many payers, once this ledger has opened the accounts. */
+    /** Starts {@code count} payers. This ledger must have opened the accounts first. */
     public Payers serve(int count) {
         return new Payers(accounts, audit, count);
     }
 
-    /** How many of their transfers have cost each fee. */
+    /** Returns the number of the payers' transfers for each fee amount. */
     public Map<Long, Long> transfersByFee() {
         return audit.transfersByFee();
     }
 
-    /** Sends a hold without a duration, whose rule throws after it has taken the money. Returns what the caller is told. */
-    @SuppressWarnings("NullAway") // As from a web request that lacks a field.
+    /**
+     * Sends a hold without a duration, whose handler throws after it has deducted the money. Returns the error that the
+     * caller receives.
+     */
+    @SuppressWarnings("NullAway") // Simulates a request with a missing field.
     public String sendBrokenHold() throws IOException, InterruptedException, ExecutionException {
         try {
             accounts.of(Audit.CUSTOMERS.get(0))
@@ -81,11 +87,11 @@ public final class Ledger {
     }
 
     /**
-     * Waits until no money is on its way, and checks its sum and the published bookings. If this ledger has opened the accounts, each must
-     * also be what the payers' answers add up to.
+     * Waits until no money is in transit, and checks the total balance and the published bookings. If this ledger
+     * opened the accounts, each balance must also match the responses that the payers received.
      *
      * @return the number of bookings
-     * @throws IOException if anything is missing or doubled
+     * @throws IOException if anything is missing or duplicated
      */
     public long audit() throws IOException, InterruptedException, ExecutionException {
         for (int i = 0; i < QUIET_ROUNDS * LedgerHost.SHARDS; i++) {
@@ -107,7 +113,10 @@ public final class Ledger {
                         && status.parked() == 0);
     }
 
-    /** Asks the hosts until they say yes. A failure counts as no. */
+    /**
+     * Polls {@code question} until it returns true, treating a failure as false. On a timeout, fails with the message
+     * {@code otherwise}.
+     */
     public static void await(String otherwise, Supplier<CompletableFuture<Boolean>> question)
             throws IOException, InterruptedException, ExecutionException {
         long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();

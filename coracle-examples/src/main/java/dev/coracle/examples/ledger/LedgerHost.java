@@ -14,7 +14,10 @@ import java.util.function.UnaryOperator;
 
 /** One host of the bank. It runs until its input ends. */
 public final class LedgerHost {
-    /** The system property with the fee of a transfer in cents. It stands for a release with another rule. */
+    /**
+     * The system property that sets the transfer fee in cents. Changing it simulates deploying a release with different
+     * business logic.
+     */
     public static final String FEE_PROPERTY = "bank.fee";
 
     /** The number of shards. */
@@ -22,7 +25,7 @@ public final class LedgerHost {
 
     private LedgerHost() {}
 
-    /** The file of the bookings, beside the hosts' directories. */
+    /** Returns the file of published bookings, which is next to the hosts' data directories. */
     public static Path statement(Path dataDirectory) {
         return dataDirectory.resolveSibling("bookings.txt");
     }
@@ -34,7 +37,7 @@ public final class LedgerHost {
                 .publisher(Account.BOOKED, Publisher.blocking(new Statement(statement)::append));
     }
 
-    /** Takes the data directory, this host's address, and the addresses of all three. */
+    /** Runs a host. The arguments are the data directory, this host's address, and the addresses of all three hosts. */
     public static void main(String[] arguments) throws StartException, StorageException, IOException {
         Path directory = Path.of(arguments[0]);
         RaftHostBuilder builder = RaftHost.builder()

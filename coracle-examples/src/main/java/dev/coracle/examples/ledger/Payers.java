@@ -21,14 +21,17 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Send transfers and holds until they are stopped. After each request they repeat an earlier one, which must get its first answer again. */
+/**
+ * A workload that sends transfers and holds until it is stopped. After each request, a payer resends an earlier one,
+ * which must return its original response.
+ */
 public final class Payers {
-    /** How many requests each payer keeps for that. */
+    /** The number of completed requests that each payer keeps for resending. */
     private static final int KEPT = 256;
 
     private static final int RETRY_MILLIS = 50;
 
-    /** The answer is a booking, or the text of a refusal. */
+    /** A completed request with its response, which is a booking or a refusal's message. */
     private record Answered(String from, Request request, Once key, Object answer) {}
 
     private final Entities<Account> accounts;
@@ -69,7 +72,10 @@ public final class Payers {
         }
     }
 
-    /** The account of the fees pays too, and is often refused. Transfers to nobody are refunded. */
+    /**
+     * Sends one random request. The fee account pays too, and is often refused. Transfers to a nonexistent account are
+     * refunded.
+     */
     private Answered pay() {
         ThreadLocalRandom random = ThreadLocalRandom.current();
         String from = random.nextInt(20) == 0 ? Account.FEES : any(Audit.CUSTOMERS);
@@ -88,7 +94,7 @@ public final class Payers {
         return choices.get(ThreadLocalRandom.current().nextInt(choices.size()));
     }
 
-    /** Repeats a request until its outcome is known, which its key makes safe. */
+    /** Retries a request until its outcome is known. Its idempotency key makes that safe. */
     private Object send(String from, Request request, Once key) {
         long deadlineNanos = System.nanoTime() + 2 * Ledger.TIMEOUT.toNanos();
         while (true) {
@@ -107,7 +113,7 @@ public final class Payers {
         }
     }
 
-    /** Waits until so many further requests have been answered. */
+    /** Waits until the given number of additional requests have completed. */
     public void await(int requests) throws IOException, InterruptedException {
         int unused = answered.drainPermits();
         if (!answered.tryAcquire(requests, Ledger.TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
@@ -116,7 +122,7 @@ public final class Payers {
         }
     }
 
-    /** Sets how long each payer waits between its requests; not at all at first. */
+    /** Sets how long each payer waits between requests. The default is no wait. */
     public void setPause(Duration time) {
         pause = time;
     }
@@ -126,7 +132,10 @@ public final class Payers {
         stopped = true;
     }
 
-    /** Waits for the pending requests. Fails if one has got no answer, or two different ones. */
+    /**
+     * Stops the payers, and waits for the pending requests. Fails if a request got no response, or two different
+     * responses.
+     */
     public void finish() throws IOException, InterruptedException {
         stop();
         try {

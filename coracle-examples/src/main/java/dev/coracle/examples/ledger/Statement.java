@@ -12,7 +12,10 @@ import java.util.List;
 
 /** The file to which all hosts publish their bookings. */
 record Statement(Path file) {
-    /** One write keeps the lines of several processes apart. The first line break ends what a killed one has left. */
+    /**
+     * Appends bookings to the file. Each is written in one call, so that several processes' lines do not interleave. A
+     * leading line break ends any partial line left by a killed process.
+     */
     void append(List<Event<Booking>> events) throws IOException {
         try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
             for (Event<Booking> event : events) {
@@ -24,7 +27,7 @@ record Statement(Path file) {
         }
     }
 
-    /** The bookings in the order of their events' ids, each event once. */
+    /** Returns the bookings in the order of their event IDs, without duplicate events. */
     List<Booking> read() throws IOException {
         return Files.readAllLines(file).stream()
                 .filter(line -> line.endsWith(" ."))

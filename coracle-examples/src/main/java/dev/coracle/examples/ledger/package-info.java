@@ -1,4 +1,7 @@
-/** The bank of {@code coracle demo bank}, written with entities. {@code Account} has its rules; the rest runs and checks them. */
+/**
+ * The bank of {@code coracle demo bank}, written with entities. {@code Account} has the business logic; the other
+ * classes run and check it.
+ */
 @NullMarked
 package dev.coracle.examples.ledger;
 

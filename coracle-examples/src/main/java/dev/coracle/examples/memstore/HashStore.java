@@ -20,7 +20,7 @@ final class HashStore implements StateMachine<Insert, @Nullable Void> {
     }
 
     @Override
-    @SuppressWarnings("NullAway") // It does not see that the result type is nullable.
+    @SuppressWarnings("NullAway") // NullAway misses the nullable result type.
     public @Nullable Void apply(Insert insert) {
         map.put(insert.key(), insert.value());
         return null;

@@ -33,7 +33,7 @@ public final class Main {
         try (Raft<Insert, @Nullable Void, HashStore> raft = builder.start()) {
             Javalin web = Javalin.create(config -> {
                         new WebApi(raft).addTo(config.routes);
-                        // Lets the answer to /leave out before the server stops.
+                        // Let the response to /leave be sent before the server stops.
                         config.jetty.modifyServer(server -> server.setStopTimeout(5_000));
                     })
                     .start("127.0.0.1", webPort);

@@ -10,10 +10,10 @@ import java.util.function.Consumer;
  */
 @Deprecated
 public final class Memstore extends MemstoreCommand {
-    /** See {@link MemstoreCommand#MemstoreCommand()}. */
+    /** Creates the command; see {@link MemstoreCommand#MemstoreCommand()}. */
     public Memstore() {}
 
-    /** See {@link MemstoreCommand#MemstoreCommand(Consumer)}. */
+    /** Creates the command; see {@link MemstoreCommand#MemstoreCommand(Consumer)}. */
     public Memstore(Consumer<String> logLevels) {
         super(logLevels);
     }

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
  */
 @Deprecated
 public final class StoreCommand extends dev.coracle.server.StoreCommand {
-    /** See {@link dev.coracle.server.StoreCommand#StoreCommand(Consumer)}. */
+    /** Creates the command; see {@link dev.coracle.server.StoreCommand#StoreCommand(Consumer)}. */
     public StoreCommand(Consumer<String> logLevels) {
         super(logLevels);
     }

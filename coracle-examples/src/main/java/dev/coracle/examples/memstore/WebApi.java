@@ -51,7 +51,9 @@ final class WebApi {
         context.future(() -> request.thenRun(() -> context.result("OK")));
     }
 
-    /** The certainty tells the client whether a failed write may still have been applied. */
+    /**
+     * Responds with an error. The failure's certainty tells the client whether the write may still have been applied.
+     */
     private static void fail(RaftException failure, Context context) {
         context.status(failure.certainty() == RaftException.Certainty.NOT_DONE ? 409 : 503)
                 .result(failure.certainty() + ": " + failure.getMessage());

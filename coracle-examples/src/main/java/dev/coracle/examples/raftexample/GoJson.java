@@ -10,7 +10,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 
-/** JSON as Go's {@code json.Marshal} writes a map of strings: sorted, without spaces, safe within HTML. */
+/**
+ * Writes a string map as JSON exactly as Go's {@code json.Marshal} does: sorted, without spaces, and with HTML
+ * characters escaped.
+ */
 final class GoJson {
     private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
 
@@ -34,7 +37,7 @@ final class GoJson {
         out.flush();
     }
 
-    /** Whether bytes are text that is written and read again as it is. */
+    /** Checks whether the bytes are valid UTF-8, so that they survive a round trip through JSON. */
     static boolean isUtf8(byte[] bytes) {
         for (int i = 0; i < bytes.length; ) {
             int length = bytes[i] >= 0 ? 1 : sequenceLength(bytes, i);

@@ -3,11 +3,14 @@ package dev.coracle.examples.raftexample;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Numbers as Go's {@code ParseUint} reads them when the text says its base. */
+/** Parses numbers as Go's {@code ParseUint} does when the string's prefix determines the base. */
 final class GoNumbers {
     private GoNumbers() {}
 
-    /** A number of 64 bits without sign: decimal, {@code 0x}, {@code 0o} or {@code 0}, {@code 0b}; null if it is none. */
+    /**
+     * Parses an unsigned 64-bit integer in decimal, or with the prefix {@code 0x}, {@code 0o}, {@code 0} or {@code 0b}.
+     * Returns null if the string is invalid.
+     */
     static @Nullable Long parse(String text) {
         int base = 10;
         String digits = text;
@@ -19,7 +22,7 @@ final class GoNumbers {
             base = 8;
             digits = text.substring(1);
         }
-        // Underscores may stand between digits, and behind the mark of a base other than ten.
+        // With a base other than ten, underscores may appear between digits and after the prefix.
         if (digits.isEmpty() || digits.endsWith("_") || digits.contains("__") || (base == 10 && digits.contains("_"))) {
             return null;
         }

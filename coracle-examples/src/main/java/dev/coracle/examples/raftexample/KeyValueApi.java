@@ -49,9 +49,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key-value API: PUT and GET of a key, which is the request's target as it stands, POST and DELETE of a member. Its
- * answers are those of Go's program, to the byte but for headers that say nothing of the request; what that program does
- * not answer has statuses of its own.
+ * The HTTP API of raftexample: PUT and GET for a key, which is the raw request target, and POST and DELETE for a
+ * member. Responses match the Go program's byte for byte, except for headers unrelated to the request. Failures that
+ * the Go program does not report have their own status codes.
  */
 final class KeyValueApi implements AutoCloseable {
     private static final String TEXT = "text/plain; charset=utf-8";
@@ -59,7 +59,7 @@ final class KeyValueApi implements AutoCloseable {
     private static final int LOOKED_AT_BYTES = 512;
     private static final char ESCAPE = 0x1b;
 
-    /** RFC 9110 §5.6.7. */
+    /** The format of the HTTP {@code Date} header (RFC 9110 §5.6.7). */
     private static final DateTimeFormatter DATE = DateTimeFormatter.ofPattern(
                     "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ROOT)
             .withZone(ZoneOffset.UTC);
@@ -74,13 +74,13 @@ final class KeyValueApi implements AutoCloseable {
     private final Channel port;
     private final AtomicInteger connections = new AtomicInteger();
 
-    /** How many requests are being answered. */
+    /** Counts the requests in progress. */
     private final Phaser open = new Phaser(1);
 
     KeyValueApi(RaftexampleNode node, RaftexampleOptions options) throws IOException {
         this.node = node;
         this.options = options;
-        // The members' port takes up to half of the file descriptors, and the log needs some.
+        // Leave file descriptors for the Raft port, which uses up to half of them, and for the log.
         int maxConnections = Math.min(MOST_CONNECTIONS, OpenFiles.free() / 4);
         var bound = new ServerBootstrap()
                 .group(threads)
@@ -113,21 +113,21 @@ final class KeyValueApi implements AutoCloseable {
         port = bound.channel();
     }
 
-    /** Takes no more requests, and ends when those that are open are answered; at the latest after a second. */
+    /** Stops accepting requests, and waits up to a second for the requests in progress. */
     @Override
     public void close() {
         ignore(port.close());
         try {
             int unused = open.awaitAdvanceInterruptibly(open.arrive(), CLOSE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            // They are not answered.
+            // The remaining requests get no response.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         boolean unused = threads.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(1, TimeUnit.SECONDS);
     }
 
-    /** One connection; its requests are answered one after the other. */
+    /** Handles the requests of one connection sequentially. */
     private final class Requests extends SimpleChannelInboundHandler<FullHttpRequest> {
         private boolean waiting = true;
 
@@ -156,7 +156,8 @@ final class KeyValueApi implements AutoCloseable {
                         }
                         ignore(context.writeAndFlush(sent).addListener(written -> {
                             open.arriveAndDeregister();
-                            // Reading on only now keeps answers from piling up for a caller that does not read them.
+                            // Read the next request only now, so that responses cannot pile up for a client that does
+                            // not read them.
                             if (staysOpen && written.isSuccess()) {
                                 waiting = true;
                                 context.read();
@@ -173,7 +174,7 @@ final class KeyValueApi implements AutoCloseable {
         }
     }
 
-    /** What fails closes the connection. */
+    /** Ignores a future deliberately. A failed operation closes the connection. */
     private static void ignore(Future<?> ignored) {}
 
     private CompletableFuture<FullHttpResponse> answer(FullHttpRequest request) {
@@ -224,7 +225,7 @@ final class KeyValueApi implements AutoCloseable {
                 : acknowledged(node.change(ConfChangeType.REMOVE_NODE, member, Bytes.EMPTY));
     }
 
-    /** The id that a target names; null if it is none, or none that a member can have. */
+    /** Parses the member ID in a request target. Returns null if it is not a number, or is a reserved ID. */
     private static @Nullable Long member(String target) {
         Long id = GoNumbers.parse(target.substring(Math.min(1, target.length())));
         return id == null || id == RawNode.NONE || id == RawNode.APPEND_THREAD || id == RawNode.APPLY_THREAD
@@ -232,7 +233,10 @@ final class KeyValueApi implements AutoCloseable {
                 : id;
     }
 
-    /** Go's nodes die of an address that they cannot parse, and again at each start, since it is committed. */
+    /**
+     * Checks whether a string is a valid peer URL. A Go node crashes on an address that it cannot parse, and again at
+     * each restart, since the address is committed.
+     */
     private static boolean isPeerUrl(String text) {
         try {
             URI url = new URI(text);
@@ -251,7 +255,10 @@ final class KeyValueApi implements AutoCloseable {
         return CompletableFuture.completedFuture(error(HttpResponseStatus.BAD_REQUEST, text));
     }
 
-    /** What Go's program does not tell. 503 means not done, try again; 504 that nobody knows. */
+    /**
+     * Returns the error response for a failure, which the Go program does not report. Status 503 means that the request
+     * was not executed and can be retried; 504 means that its outcome is unknown.
+     */
     private static FullHttpResponse failed(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         if (cause instanceof TimeoutException) {
@@ -276,7 +283,7 @@ final class KeyValueApi implements AutoCloseable {
                 : response(HttpResponseStatus.OK, value, value.isEmpty() ? "" : isText(value) ? TEXT : BINARY);
     }
 
-    /** Go's rule: no control character that text does not have, among the first bytes. */
+    /** Checks whether a value is text by Go's rule: its first bytes contain no binary control characters. */
     private static boolean isText(Bytes value) {
         byte[] bytes = value.array();
         for (int i = 0; i < Math.min(bytes.length, LOOKED_AT_BYTES); i++) {

@@ -20,18 +20,21 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The map that the log drives. Changed by the applier's thread alone; anybody may look. */
+/** The replicated key-value map. Only the thread that applies entries modifies it; any thread may read it. */
 final class KeyValueStore implements StateMachine {
-    /** Hears what was applied, on the applier's thread. */
+    /** Is notified of applied entries, on the thread that applies them. */
     interface Listener {
-        /** An entry is applied; {@code tag} is what stands behind the key and its value. */
+        /** Called after an entry is applied. {@code tag} holds the entry's bytes after the key and value. */
         void applied(byte[] tag);
 
-        /** A change of the configuration is in force. */
+        /** Called when a configuration change has taken effect. */
         void configurationChanged(ConfChangeV2 change);
     }
 
-    /** A key or a value may be as long as an entry, which is bounded when it is proposed. */
+    /**
+     * A JSON factory without length limits. Keys and values are already bounded by the entry size limit when they are
+     * proposed.
+     */
     private static final JsonFactory JSON = JsonFactory.builder()
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxNameLength(Integer.MAX_VALUE)

@@ -16,7 +16,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** The program: a member with a key-value API, until it is removed, fails or is told to stop. */
+/**
+ * The {@code raftexample} command, which runs a member with a key-value API until it is removed, fails or is told to
+ * stop.
+ */
 @Command(
         name = "raftexample",
         description = "A member of etcd's raftexample cluster: the Go program's flags, files, protocol and API.",
@@ -28,10 +31,10 @@ public final class Raftexample implements Callable<Integer> {
     @Mixin
     private RaftexampleOptions options = new RaftexampleOptions();
 
-    /** Filled by picocli. */
+    /** Creates the command, whose arguments picocli sets later. */
     public Raftexample() {}
 
-    /** Runs the program by itself. */
+    /** Runs the command as a standalone program. */
     public static void main(String[] arguments) {
         System.exit(new CommandLine(new Raftexample()).execute(arguments));
     }
@@ -62,7 +65,7 @@ public final class Raftexample implements Callable<Integer> {
         }
     }
 
-    /** Until somebody stops it, or something does: a removal and a signal end it with status 0, a failure with 1. */
+    /** Runs the member until it stops. Returns 0 after a removal or a signal, and 1 after a failure. */
     private int run() throws StorageException, IOException {
         RaftexampleNode node = new RaftexampleNode(options);
         try {

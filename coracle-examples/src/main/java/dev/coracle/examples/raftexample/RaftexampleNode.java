@@ -49,11 +49,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member, from its directory to its end: how a {@link RaftNode} is put together, what goes into it and what comes out.
+ * One raftexample member. This class shows how to assemble a {@link RaftNode}, submit proposals to it, and receive its
+ * results.
  *
- * <p>Proposals go in by {@link #put} and {@link #change}. Where this node does not lead, they are sent to the leader, and
- * what comes back is the log itself: an entry carries, behind what Go reads of it, who proposed it. Commits come out at the
- * {@link KeyValueStore}, and the end, with its reason, at {@link #ended}.
+ * <p>{@link #put} and {@link #change} submit proposals. A follower forwards them to the leader, and learns the outcome
+ * from the log: each entry identifies its proposer in trailing bytes that the Go program ignores. Committed entries are
+ * applied to the {@link KeyValueStore}, and {@link #ended} reports why the member stopped.
  */
 final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
     static final long CLUSTER_ID = 0x1000;
@@ -63,10 +64,13 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
     private static final int SNAPSHOT_ENTRIES = 10_000;
     private static final int CATCH_UP_ENTRIES = 10_000;
 
-    /** etcd 3.4 refuses a whole log for one record of 10 MiB; an entry's has some bytes more than its data. */
+    /**
+     * The maximum size of an entry's data. etcd 3.4 rejects a whole log if one record reaches 10 MiB, and a record is
+     * slightly larger than its data.
+     */
     static final int MOST_ENTRY_BYTES = (10 << 20) - (64 << 10);
 
-    /** How many requests may be open that only the log can answer. */
+    /** The maximum number of requests that may wait for their entries to be applied. */
     private static final int MOST_PENDING = 10_000;
 
     private final long id;
@@ -78,29 +82,31 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
     private final RaftNode node;
     private final AutoCloseable agents;
 
-    /** What was proposed here and not seen in the log yet, by what its entry carries behind the value. */
+    /**
+     * The writes proposed on this node and not yet applied, keyed by the tag that follows the value in their entries.
+     */
     private final Map<Bytes, CompletableFuture<Void>> writes = new ConcurrentHashMap<>();
 
     private final byte[] incarnation = new byte[Long.BYTES];
     private final AtomicLong proposals = new AtomicLong();
 
-    /** Changes that were proposed here and not seen in the log yet. */
+    /** The configuration changes proposed on this node and not yet applied. */
     private final Map<CompletableFuture<Void>, ConfChange> changes = new ConcurrentHashMap<>();
 
     private final CompletableFuture<@Nullable Throwable> ended = new CompletableFuture<>();
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    /** The directory of a node's log, named as Go's program names it. */
+    /** Returns the directory of a node's log, which has the same name as in the Go program. */
     static Path logDirectory(RaftexampleOptions options) {
         return options.directory.resolve("raftexample-" + options.id);
     }
 
     /**
-     * Opens the directories and the port, and takes part.
+     * Opens the data directories and the port, and starts the node.
      *
      * @throws StorageException if the log or the snapshots cannot be used
-     * @throws IOException if the port cannot be had
-     * @throws IllegalArgumentException if an option breaks a rule, which the text says
+     * @throws IOException if the port cannot be bound
+     * @throws IllegalArgumentException if an option is invalid
      */
     RaftexampleNode(RaftexampleOptions options) throws StorageException, IOException {
         this.options = options;
@@ -112,7 +118,8 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
         FileSnapshotStore snapshots =
                 FileSnapshotStore.open(disk, logDirectory.resolveSibling(logDirectory.getFileName() + "-snap"), 0);
 
-        // The network, in etcd's protocol. Others that do not know this node yet are told where to answer.
+        // Create the transport, which uses etcd's protocol. It sends this node's URL to peers that do not know the node
+        // yet.
         String url = options.peers.get((int) id - 1);
         transport = HttpTransport.bind(HttpTransportConfig.builder()
                 .id(id)
@@ -133,15 +140,16 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
             throw e;
         }
 
-        // The node between network, log and state machine. It has no thread of its own: its agents get one each.
+        // Create the node, which connects the transport, the log and the state machine. It has no threads of its own,
+        // so each of its agents is given one.
         try {
             NodeConfig config = NodeConfig.builder()
                     .id(id)
                     .snapshotEntries(SNAPSHOT_ENTRIES)
                     .catchUpEntries(CATCH_UP_ENTRIES)
                     .maxProposalBytes(MOST_ENTRY_BYTES)
-                    // Go's nodes ignore a leader of an older term than their own, so nobody may ignore their votes for
-                    // it.
+                    // Disable check-quorum. Go nodes ignore a leader with an older term than their own, so their vote
+                    // requests must not be ignored because of that leader.
                     .checkQuorum(false)
                     .bootstrap(options.join ? List.of() : firstMembers(options.peers.size()))
                     .build();
@@ -157,7 +165,10 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
         }
     }
 
-    /** The same on every first member, as the Go program has it: ids by position, no addresses. */
+    /**
+     * Returns the initial members as the Go program defines them, identically on every member: IDs by position, and no
+     * addresses.
+     */
     private static List<Bootstrap.Peer> firstMembers(int count) {
         List<Bootstrap.Peer> peers = new ArrayList<>();
         for (long peer = 1; peer <= count; peer++) {
@@ -166,16 +177,19 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
         return peers;
     }
 
-    /** Done with {@code null} when the node was removed from its cluster, otherwise with what stopped it. */
+    /**
+     * Returns a future that completes when the node stops: with {@code null} if it was removed from its cluster, and
+     * otherwise with the cause.
+     */
     CompletableFuture<@Nullable Throwable> ended() {
         return ended;
     }
 
-    // ---- proposals in
+    // ---- proposals and reads
 
     /**
-     * Sets a key. Done when it is applied here, or at once if the options say so. Fails with a {@link RequestException}, or
-     * with a {@link TimeoutException} if nobody knows what became, or will become, of it.
+     * Sets a key. The future completes when the write is applied on this node, or immediately if the options say so. It
+     * fails with a {@link RequestException}, or with a {@link TimeoutException} if the outcome is unknown.
      */
     CompletableFuture<Void> put(Bytes key, Bytes value) {
         byte[] gob = new GobKeyValue(key, value).encode();
@@ -193,9 +207,12 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
         return acknowledge(done);
     }
 
-    /** Adds or removes a member. Done when that is in force here, or at once. Fails as {@link #put} does. */
+    /**
+     * Adds or removes a member. The future completes when the change takes effect on this node, or immediately if the
+     * options say so. It fails as for {@link #put}.
+     */
     CompletableFuture<Void> change(ConfChangeType type, long nodeId, Bytes address) {
-        // Only changes of the older form: the Go program ignores the newer one.
+        // Use the older ConfChange format, because the Go program ignores ConfChangeV2.
         ConfChange change = new ConfChange(random.nextLong(), type, nodeId, address);
         CompletableFuture<Void> done = new CompletableFuture<>();
         if (register(changes, done, change, done)) {
@@ -206,7 +223,10 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
         return acknowledge(done);
     }
 
-    /** What was refused at once is told in any case. */
+    /**
+     * Completes the future immediately if the options acknowledge writes on proposal. A request that was already
+     * refused still reports its failure.
+     */
     private CompletableFuture<Void> acknowledge(CompletableFuture<Void> done) {
         if (options.ack == RaftexampleOptions.Ack.PROPOSED) {
             done.complete(null);
@@ -214,7 +234,10 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
         return done;
     }
 
-    /** Keeps what waits for the log as long as it does. */
+    /**
+     * Keeps a request in {@code waiting} until it completes. Fails the request and returns false if too many are
+     * pending.
+     */
     private <K, V> boolean register(Map<K, V> waiting, K name, V value, CompletableFuture<Void> done) {
         if (waiting.size() >= MOST_PENDING) {
             done.completeExceptionally(
@@ -226,7 +249,7 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
         return true;
     }
 
-    /** What becomes of a proposal: the leader does it, and every other node sends it there, whatever becomes of it. */
+    /** Handles the node's reply to a proposal, and forwards the proposal to the leader if this node does not lead. */
     private final class OrForward<T> implements Reply<T> {
         private final CompletableFuture<Void> done;
         private final Supplier<Entry> entry;
@@ -245,7 +268,7 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
         public void failed(Failure failure) {
             boolean elsewhere = failure.kind() == Failure.Kind.NOT_LEADER && failure.leader() != RawNode.NONE;
             if (elsewhere && transport.forward(new Message.Propose(id, failure.leader(), List.of(entry.get())))) {
-                // Nobody answers: it shows in the log, or never does.
+                // A forwarded proposal gets no response. It either appears in the log or times out.
                 var unused = done.orTimeout(options.timeout.toNanos(), TimeUnit.NANOSECONDS);
             } else {
                 done.completeExceptionally(new RequestException(failure.kind(), failure.text()));
@@ -253,7 +276,7 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
         }
     }
 
-    /** Reads a key, after everything that was done before. Fails with a {@link RequestException}. */
+    /** Reads a key linearizably. The future fails with a {@link RequestException}. */
     CompletableFuture<@Nullable Bytes> read(Bytes key) {
         CompletableFuture<@Nullable Bytes> value = new CompletableFuture<>();
         node.read(deadline(), new Reply<>() {
@@ -280,7 +303,7 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
         return CLOCK.nanoTime() + options.timeout.toNanos();
     }
 
-    // ---- commits out
+    // ---- applied entries
 
     @Override
     public void applied(byte[] tag) {
@@ -317,7 +340,10 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
         }
     }
 
-    /** A change carries the member's address; the first ones carry none, and are found where the options say. */
+    /**
+     * Registers a peer's address with the transport. A configuration change carries the address, except for the initial
+     * members, whose addresses come from the options.
+     */
     private void reach(long peer, Bytes address) {
         String url = new String(address.array(), StandardCharsets.UTF_8);
         if (url.isEmpty() && peer > 0 && peer <= options.peers.size()) {
@@ -328,14 +354,14 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
                 transport.setPeer(peer, url);
             }
         } catch (IllegalArgumentException e) {
-            // It is committed whatever it is worth, and must not stop anybody.
+            // Only log an invalid address. The change is already committed, and must not stop any node.
             LOG.error("node {} cannot be reached: {}", peer, e.getMessage());
         }
     }
 
-    // ---- errors out
+    // ---- failures
 
-    /** What ends a node from outside of it. */
+    /** Stops the node when the transport reports a fatal condition, such as its removal from the cluster. */
     private final class Network implements TransportListener {
         @Override
         public void refused(long peer, Refusal refusal, String text) {
@@ -350,7 +376,7 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
         }
     }
 
-    /** Stops in good order: the node first, then what it uses, at last whoever still waits. */
+    /** Stops the node, then closes its resources, and finally fails the pending requests. */
     @Override
     public void close() throws StorageException {
         if (closed.getAndSet(true)) {

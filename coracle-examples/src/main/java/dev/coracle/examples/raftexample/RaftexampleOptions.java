@@ -9,7 +9,9 @@ import java.util.Locale;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 
-/** The flags: the Go program's, and ours where it is unsafe. */
+/**
+ * The command-line flags: those of the Go program, and additional ones for behavior that is unsafe in the Go program.
+ */
 final class RaftexampleOptions {
     /** When a write is acknowledged. */
     enum Ack {
@@ -17,7 +19,7 @@ final class RaftexampleOptions {
         PROPOSED
     }
 
-    /** What a read sees. */
+    /** The consistency of reads. */
     enum Read {
         LINEARIZABLE,
         LOCAL

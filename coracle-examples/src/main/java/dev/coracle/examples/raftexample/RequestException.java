@@ -2,7 +2,7 @@ package dev.coracle.examples.raftexample;
 
 import dev.coracle.node.Failure;
 
-/** A request that was not seen to be done. */
+/** Signals that a request has failed, or that its outcome is unknown. */
 final class RequestException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -13,7 +13,7 @@ final class RequestException extends Exception {
         this.kind = kind;
     }
 
-    /** What happened. */
+    /** Returns the kind of failure. */
     Failure.Kind kind() {
         return kind;
     }

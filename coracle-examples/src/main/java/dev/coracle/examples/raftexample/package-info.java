@@ -1,6 +1,6 @@
 /**
- * The program of etcd's {@code contrib/raftexample} on our node, a member of the same clusters as the Go program, and the
- * example of the node without the framework. Read {@link dev.coracle.examples.raftexample.RaftexampleNode} first.
+ * A port of etcd's {@code contrib/raftexample}, which can join the same clusters as the Go program. It shows how to use
+ * the node without the framework. Start with {@link dev.coracle.examples.raftexample.RaftexampleNode}.
  */
 @NullMarked
 package dev.coracle.examples.raftexample;

@@ -48,13 +48,13 @@ public final class ShardsDemo implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help message and exit.")
-    @SuppressWarnings("unused") // The parser ends when it is set.
+    @SuppressWarnings("unused") // Only picocli reads it.
     private boolean help;
 
     @Spec
     private CommandSpec spec;
 
-    /** Created by the command line's parser. */
+    /** Creates the command. Called by picocli. */
     public ShardsDemo() {}
 
     @Override
@@ -125,14 +125,17 @@ public final class ShardsDemo implements Callable<Integer> {
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    /** The kill may leave the outcome unknown. Each key has one writer and one value here, so a second Put does no harm. */
+    /**
+     * Writes a key, and retries once, because killing a host may leave the outcome unknown. Each key has one writer and
+     * one value here, so the retry is harmless.
+     */
     private static CompletableFuture<String> put(Shards<Request, String> map, Put put) {
         return map.of(put.key())
                 .propose(put)
                 .exceptionallyCompose(failure -> map.of(put.key()).propose(put));
     }
 
-    /** Waits until the shards' leaders are spread evenly over so many hosts, and prints them. */
+    /** Waits until the shards' leaders are spread evenly over the given number of hosts, and prints them. */
     private void awaitLeaders(HostClient client, int hosts) throws IOException, InterruptedException {
         long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() - deadlineNanos < 0) {
@@ -155,7 +158,7 @@ public final class ShardsDemo implements Callable<Integer> {
         throw new IOException(hosts + " hosts did not share the leaderships within " + TIMEOUT.toSeconds() + " s");
     }
 
-    /** Prints each move to the fourth host, until the replicas are even. */
+    /** Prints each replica's move to the fourth host, until the replicas are balanced. */
     private void showMoves(HostClient client) throws IOException, InterruptedException, ExecutionException {
         Set<String> shown = new HashSet<>();
         long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
