@@ -247,8 +247,8 @@ final class HarnessBugs {
                     "a node answers for a directory that it does not know",
                     WHO,
                     "internal/identity/MemberConnectionAdmission.java",
-                    "String refusal = RemoteMemberIdentity.refusal(other.id(), knownIncarnation(table, other.id()), other.incarnation());",
-                    "String refusal = null;"),
+                    "RemoteMemberIdentity.refusal(other.id(), knownIncarnation(table, other.id()), other.incarnation());",
+                    "null;"),
             new Mutant(
                     "requests outlive their deadlines",
                     ENDS,
