@@ -70,14 +70,13 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
                         Mode.ADMINISTRATION,
                         null,
                         answer -> Input.ListPaused.CLASSES.decode(answer.orThrow())))
-                .reduce(
-                        CompletableFuture.completedFuture(List.of()),
-                        (some, others) -> some.thenCombine(
-                                others,
-                                (one, other) -> Stream.concat(one.stream(), other.stream())
-                                        .distinct()
-                                        .sorted()
-                                        .toList()));
+                // A plain future as the identity would not refuse a join in a handler, or advance a simulation.
+                .reduce((some, others) -> some.thenCombine(
+                        others,
+                        (one, other) ->
+                                Stream.concat(one.stream(), other.stream()).toList()))
+                .orElseThrow()
+                .thenApply(names -> names.stream().distinct().sorted().toList());
     }
 
     private CompletableFuture<Boolean> unpark(WorkId id, boolean discards) {
