@@ -73,4 +73,13 @@ class BadReleaseTest {
         hosts.run(Timing.REQUEST_TIMEOUT.multipliedBy(3));
         assertThat(ALL).allMatch(host -> status(host).isReady());
     }
+
+    /** A command that always throws leaves this state, because the last replica never learns that it is committed. */
+    @Test
+    void aGroupThatHasStoppedOnMostHostsTakesNoHostOutOfService() {
+        List.of(1, 2).forEach(hosts::kill);
+        List.of(1, 2).forEach(hosts::start);
+        hosts.run(BEYOND_PATIENCE);
+        assertThat(ALL).allMatch(host -> status(host).isReady());
+    }
 }

@@ -113,10 +113,7 @@ final class HostStartupReadiness {
         long progress = waitsForOthers ? 0 : sample.progress();
         List<Optional<GroupStatus>> others = otherReplicas.apply(name);
         Stall stall = stalls.get(name);
-        if (stall == null
-                || stall.progress != progress
-                || (!waitsForOthers
-                        && others.stream().flatMap(Optional::stream).anyMatch(other -> runs(other, sample)))) {
+        if (stall == null || stall.progress != progress || (!waitsForOthers && runsElsewhere(others, sample))) {
             stall = new Stall(progress, nowNanos);
             stalls.put(name, stall);
         }
@@ -127,13 +124,18 @@ final class HostStartupReadiness {
     }
 
     /**
-     * Returns whether a replica on another host is working. It counts even without a leader if this host's replica is
-     * down, since it may lack only this host's vote.
+     * Returns whether the group works on another host. A group without a leader counts if it may lack only this host's
+     * vote, but not if another replica has stopped too. A command that always throws leaves one replica running,
+     * because that replica never learns that the command is committed.
      */
-    private static boolean runs(GroupStatus other, ReplicaStatusSample own) {
-        return other.state() == GroupStatus.State.RUNNING
-                && (other.leader() == 0
-                        ? own.status().state() != GroupStatus.State.RUNNING
+    private static boolean runsElsewhere(List<Optional<GroupStatus>> others, ReplicaStatusSample own) {
+        boolean lacksOnlyThisHost = own.status().state() != GroupStatus.State.RUNNING
+                && others.stream().noneMatch(HostStartupReadiness::hasStopped);
+        return others.stream()
+                .flatMap(Optional::stream)
+                .filter(other -> other.state() == GroupStatus.State.RUNNING)
+                .anyMatch(other -> other.leader() == 0
+                        ? lacksOnlyThisHost
                         : other.unreadyReason().isEmpty());
     }
 

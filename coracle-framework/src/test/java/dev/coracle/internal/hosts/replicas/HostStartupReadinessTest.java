@@ -74,7 +74,7 @@ class HostStartupReadinessTest {
         assertThat(readiness.needsSurvey()).isTrue();
         setOthers(sample(1, HOSTS, 0, ""), stopped());
         assertThat(at(2 * PATIENCE, stopped())).isNotEmpty();
-        setOthers(sample(0, HOSTS, 0, "it knows no leader"), stopped());
+        setOthers(sample(0, HOSTS, 0, "it knows no leader"));
         assertThat(at(4 * PATIENCE, stopped())).isNotEmpty();
         setOthers(stopped(), stopped());
         assertThat(at(4 * PATIENCE, stopped())).isEmpty();
