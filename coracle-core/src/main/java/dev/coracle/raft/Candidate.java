@@ -40,8 +40,8 @@ final class Candidate extends Role {
             case PROPOSE -> outcome(propose((Message.Propose) message));
             case APPEND, HEARTBEAT, INSTALL_SNAPSHOT -> {
                 if (message.term() != server.term()) {
-                    // A message without a term does not prove that there is a leader. etcd's candidate falls back to
-                    // term 0 here, and thereby forgets its vote.
+                    // Ignore a message without a term, because it does not prove that there is a leader. This differs
+                    // from etcd, whose candidate falls back to term 0 here and so forgets its vote.
                     server.logLowerTerm(message);
                     yield StepOutcome.OK;
                 }

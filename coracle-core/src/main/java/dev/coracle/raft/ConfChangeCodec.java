@@ -1,8 +1,9 @@
 package dev.coracle.raft;
 
 /**
- * Encodes and decodes configuration changes. The Raft core must read them, and writes one to leave a joint
- * configuration. etcd and raft-rs use different encodings, so the codec is part of the core's configuration.
+ * Encodes and decodes cluster configuration changes. The Raft core needs a codec to read proposed changes, and to
+ * create the change that leaves a joint configuration. The codec is pluggable because etcd and raft-rs use different
+ * encodings.
  */
 public interface ConfChangeCodec {
     /** Encodes a single-node change in the older format. */

@@ -4,10 +4,11 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Remembers which entries of a log change the configuration, so that a server need not read its unapplied entries before
- * each election. A state machine that hangs can leave very many of those.
+ * Tracks the indexes of the configuration change entries in a log. A server must check for unapplied configuration
+ * changes before each election, and this class saves it from reading all unapplied entries each time.
  *
- * <p>Invariant: an unapplied entry is either in the unread range, or it is a change exactly if {@link #changes} has its index.
+ * <p>Entries that were stored before startup are examined lazily, and form the "unread range" until then. Outside that
+ * range, {@link #changes} contains the index of every unapplied configuration change.
  */
 final class ConfChangeIndexes {
     private final TreeSet<Long> changes = new TreeSet<>();
@@ -28,13 +29,19 @@ final class ConfChangeIndexes {
         return unreadEnd;
     }
 
-    /** Notes entries of the unread range. The entries before them must have been noted or applied. */
+    /**
+     * Records the configuration changes among entries that were stored before startup and have now been read. All
+     * earlier entries must already have been examined or applied.
+     */
     void read(List<Entry> entries) {
         note(entries);
         unreadFrom = entries.get(entries.size() - 1).index() + 1;
     }
 
-    /** Notes entries that replace everything at and after the first of them. */
+    /**
+     * Records the configuration changes among newly appended entries. Forgets changes that those entries overwrite, and
+     * changes that have been applied.
+     */
     void appended(List<Entry> entries, long applied) {
         forgetFrom(entries.get(0).index());
         while (!changes.isEmpty() && changes.first() <= applied) {
@@ -43,7 +50,9 @@ final class ConfChangeIndexes {
         note(entries);
     }
 
-    /** Forgets the entries at and after an index, because they are replaced. */
+    /**
+     * Forgets the configuration changes at and after the given index, because those log entries are being overwritten.
+     */
     void forgetFrom(long index) {
         unreadEnd = Math.min(unreadEnd, index);
         while (!changes.isEmpty() && changes.last() >= index) {
@@ -59,7 +68,7 @@ final class ConfChangeIndexes {
         }
     }
 
-    /** Checks whether any examined entry in [low, high) is a configuration change. */
+    /** Checks whether a configuration change has been recorded at an index in [low, high). */
     boolean anyIn(long low, long high) {
         Long first = changes.ceiling(low);
         return first != null && first < high;

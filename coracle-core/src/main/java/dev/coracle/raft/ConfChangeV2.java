@@ -3,8 +3,8 @@ package dev.coracle.raft;
 import java.util.List;
 
 /**
- * A configuration change that may affect any number of nodes (thesis §4). A change without steps leaves a joint
- * configuration.
+ * A configuration change that may add or remove any number of nodes (thesis §4). An empty list of changes is a request
+ * to exit joint consensus.
  */
 public record ConfChangeV2(ConfChangeTransition transition, List<ConfChangeSingle> changes, Bytes context) {
     /** The change that leaves a joint configuration. */

@@ -11,7 +11,7 @@ final class ElectionTimer {
     /** The current randomized timeout, which is in [minTicks, maxTicks) unless a test has set it. */
     private int limitTicks;
 
-    /** An additional delay that the caller adds to every timeout. */
+    /** An application-defined delay that is added to every election timeout, so that other servers campaign first. */
     private long delayTicks;
 
     ElectionTimer(RaftConfig config) {

@@ -14,8 +14,8 @@ public final class Entry {
     private final long index;
 
     /**
-     * Either a {@link Kind}, or the context array of a normal entry with a context. The latter is the usual case for
-     * commands, and saves an object.
+     * The entry's type and context, as either a {@link Kind} or a {@code byte[]}. A {@code byte[]} is the context of a
+     * normal entry. Storing it directly saves one object in the most common case.
      */
     private final Object kind;
 
@@ -25,8 +25,8 @@ public final class Entry {
     private final int encodedSize;
 
     /**
-     * An entry's type and context in one object. Entries of the same type without a context share an instance, which
-     * saves eight bytes for each of possibly millions of entries.
+     * An entry's type and context, combined so that {@link Entry} needs only one field for both. Entries that have the
+     * same type and no context share one instance.
      */
     private static final class Kind {
         private static final Kind REPLACING_REFUSED_CHANGE = new Kind(EntryType.NORMAL, null);
@@ -140,8 +140,9 @@ public final class Entry {
     }
 
     /**
-     * Returns the size that counts against the limits of messages and {@link Ready} batches. To match etcd, the empty
-     * entry that replaces a refused configuration change counts two extra bytes for its type.
+     * Returns the size that counts against the size limits of messages and {@link Ready} batches. This is the encoded
+     * size, with one exception for compatibility with etcd: an empty entry that replaces a refused configuration change
+     * counts as two bytes larger.
      */
     int limitedSize() {
         return kind == Kind.REPLACING_REFUSED_CHANGE ? encodedSize + 2 : encodedSize;

@@ -5,9 +5,12 @@ import java.util.List;
 /** The follower role, which responds to leaders and candidates (§5.2, §5.3). */
 final class Follower extends Role {
     /**
-     * The minimum index of the snapshot that this follower has requested, or 0. While it waits, the follower accepts no
-     * appends, because the snapshot would discard entries acknowledged meanwhile. The request ends with the term,
-     * because a new leader may never have a recent enough snapshot.
+     * The minimum index of the snapshot that this follower has requested from the leader, or 0 if it has requested
+     * none.
+     *
+     * <p>While it waits, the follower accepts no appends, because installing the snapshot would discard entries that it
+     * had acknowledged. The request is dropped when the term changes, because a new leader may never have a recent
+     * enough snapshot.
      */
     private long requestedSnapshot;
 
@@ -254,7 +257,10 @@ final class Follower extends Role {
         return RequestOutcome.FORWARDED;
     }
 
-    /** Sends the snapshot request. It may be lost, because it is repeated in response to every append and heartbeat. */
+    /**
+     * Asks the leader for a snapshot. Losing this message is harmless, because the follower repeats the request in
+     * response to every append and heartbeat.
+     */
     private void sendSnapshotRequest() {
         long leader = server.leader();
         if (leader == RawNode.NONE) {

@@ -34,14 +34,15 @@ final class Leader extends Role {
     private long transferee = RawNode.NONE;
 
     /**
-     * The index that must be applied before another configuration change may be proposed. It is the index of the latest
-     * change, or initially the last index at the election, because an earlier leader may have left a change in the log.
+     * The log index that must be applied before another configuration change may be proposed. This is the index of the
+     * latest configuration change. A new leader starts with its last log index, because its log may contain an
+     * unapplied change from an earlier leader.
      */
     private long pendingConfIndex;
 
     /**
-     * The payload size of the entries that count against the limit for uncommitted data. It starts at 0 at the
-     * election, so it may be too low, but is never negative.
+     * The total payload size of the entries that count against the limit for uncommitted data. A new leader starts at 0
+     * and does not count inherited entries, so the value may be an underestimate.
      */
     private long uncommittedSize;
 
@@ -209,8 +210,10 @@ final class Leader extends Role {
     }
 
     /**
-     * Decides whether a configuration change may be appended at {@code index}: one at a time, and in a joint
-     * configuration only the change that leaves it. Returns APPENDED if so.
+     * Checks whether a configuration change may be appended at {@code index}. Only one change may be pending at a time.
+     * In a joint configuration, the only allowed change is to leave the joint configuration.
+     *
+     * @return {@code APPENDED} if the change is allowed, or else the reason for refusing it
      */
     private ProposalOutcome checkConfChange(Entry entry, long index) {
         ConfChangeV2 change;
@@ -246,8 +249,8 @@ final class Leader extends Role {
     }
 
     /**
-     * Appends the empty entry that starts a leader's term. Entries of earlier terms are committed (§5.4.2), and reads
-     * are served (§8), only once it is committed.
+     * Appends the no-op entry that starts a leader's term. The leader cannot commit entries of earlier terms (§5.4.2)
+     * or serve reads (§8) until this entry is committed.
      */
     void appendEmptyEntry() {
         long index = server.raftLog.lastIndex() + 1;
@@ -270,8 +273,8 @@ final class Leader extends Role {
         }
         uncommittedSize += size;
         long last = server.raftLog.append(entries);
-        // Send the acknowledgment to this server itself. It is delivered, and counted, once the entries are durable
-        // (thesis §10.2.1).
+        // The leader acknowledges its own entries with a message to itself. The message is delivered only once the
+        // entries are durable, so the leader does not count toward the quorum before then (thesis §10.2.1).
         server.send(Message.AppendReply.accepted(server.id, server.id, server.term(), last));
         return true;
     }
@@ -327,8 +330,9 @@ final class Leader extends Role {
     }
 
     /**
-     * Checks whether a new commit index is broadcast immediately. That is always so while a configuration change is
-     * pending, because other members wait for it.
+     * Checks whether the leader should broadcast a new commit index immediately. It does so unless
+     * {@code skipBroadcastCommit} is set. That setting is ignored while a configuration change is pending, because the
+     * other members need to apply the change promptly.
      */
     private boolean tellsCommitsAtOnce() {
         return !server.tuning.skipBroadcastCommit || pendingConfIndex > server.raftLog.applied();
@@ -398,7 +402,7 @@ final class Leader extends Role {
     }
 
     private void answerEarlyReads() {
-        // The commit index has advanced, so an entry of this term is committed and the early reads can start.
+        // An entry of this term is now committed, so start the reads that were waiting for that.
         while (!earlyReads.isEmpty()) {
             startRead(earlyReads.remove());
         }
@@ -499,8 +503,9 @@ final class Leader extends Role {
     }
 
     void proposeToLeaveJoint() {
-        // The entry has no data, so the limit on uncommitted bytes cannot reject it. If it is dropped for another
-        // reason, this is retried after the next applied entry.
+        // Propose an empty change, which leaves the joint configuration. It has no data, so the limit on uncommitted
+        // bytes cannot reject it. If it is dropped for another reason, the leader proposes it again after the next
+        // applied entry.
         Entry leave = new Entry(0, 0, EntryType.CONF_CHANGE_V2, null);
         Proposal proposal = propose(new Message.Propose(RawNode.NONE, RawNode.NONE, List.of(leave)));
         if (proposal.outcome().isAccepted()) {
@@ -529,7 +534,7 @@ final class Leader extends Role {
         if (configuration.voters().isEmpty()) {
             return;
         }
-        // A smaller quorum may commit what waited, and confirm reads that waited.
+        // The quorum may have become smaller, so pending entries may now be committed and pending reads confirmed.
         if (!recount()) {
             replicator.probeAll();
         }

@@ -5,8 +5,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the Raft core's log messages. The texts match etcd's, because the conformance scripts compare them. A message
- * is formatted immediately, so that it shows the current state, and only if its level is enabled.
+ * Writes the Raft core's log messages. The wording matches etcd's, because the conformance tests compare log output.
+ * Each message is formatted eagerly, so that it shows the state at the time of the call. Messages of disabled levels
+ * are not formatted.
  */
 final class Log {
     private final RaftLogger logger;
@@ -42,7 +43,11 @@ final class Log {
         return broken;
     }
 
-    /** Like {@link #fatal}, for committed entries that are gone, in the leader's log or in this server's. */
+    /**
+     * Logs that committed entries have been lost, and returns the exception for the caller to throw.
+     *
+     * @param leadersLoss true if the leader's log has lost the entries, and false if this server's log has
+     */
     Check.BrokenInvariantException lostEntries(boolean leadersLoss, String format, @Nullable Object... args) {
         return new Check.LostEntriesException(
                 leadersLoss, String.valueOf(fatal(format, args).getMessage()));

@@ -13,12 +13,16 @@ public final class MemoryStorage implements Storage {
     private HardState hardState = HardState.EMPTY;
     private Snapshot snapshot = Snapshot.EMPTY;
 
-    /** The ID of the last compacted entry, which precedes {@link #entries}, or 0/0. */
+    /**
+     * The term and index of the last compacted entry, which immediately precedes {@link #entries}. Both are 0 if
+     * nothing has been compacted.
+     */
     private EntryId compacted = new EntryId(0, 0);
 
     /**
-     * The {@link #count} entries from index {@code compacted.index() + 1} on. Used slots are never overwritten, because
-     * returned lists are views of this array; truncation and compaction allocate a new one.
+     * The stored entries, starting at log index {@code compacted.index() + 1}. The first {@link #count} elements are in
+     * use. They are never overwritten, because lists returned to callers are views of this array. Truncation and
+     * compaction therefore allocate a new array.
      */
     private Entry[] entries = {};
 

@@ -186,8 +186,8 @@ public sealed interface Message {
         }
 
         /**
-         * Creates a vote or pre-vote request that also carries the candidate's priority and last committed entry. Pass
-         * 0/0 as {@code commit} to omit the latter.
+         * Creates a vote or pre-vote request that also carries the candidate's priority and last committed entry. To
+         * omit the committed entry, pass a {@code commit} whose term and index are 0.
          */
         static VoteRequest of(
                 boolean preVote,
@@ -218,8 +218,8 @@ public sealed interface Message {
         }
 
         /**
-         * Creates a vote or pre-vote response that also carries the voter's last committed entry. Pass 0/0 as
-         * {@code commit} to omit it.
+         * Creates a vote or pre-vote response that also carries the voter's last committed entry. To omit the committed
+         * entry, pass a {@code commit} whose term and index are 0.
          */
         static VoteResponse of(boolean preVote, long from, long to, long term, boolean reject, EntryId commit) {
             return preVote
@@ -374,9 +374,9 @@ public sealed interface Message {
     }
 
     /**
-     * A request to the storage thread to write entries, and the hard state and snapshot unless they are empty. The
-     * entries replace any stored entries from their first index on. Everything must be durable before {@code responses}
-     * are delivered; if there are none, no sync is needed.
+     * A request to the storage thread to persist entries, a hard state and a snapshot, each of which may be empty. The
+     * entries overwrite any stored entries from their first index on. The thread must sync everything to disk before it
+     * delivers {@code responses}. If there are no responses, it need not sync.
      */
     record StorageAppend(
             long from, HardState hardState, List<Entry> entries, Snapshot snapshot, List<Message> responses)
@@ -408,8 +408,9 @@ public sealed interface Message {
     }
 
     /**
-     * The storage thread's confirmation that the log is durable up to the entry with {@code logTerm} and {@code index},
-     * as is the snapshot unless it is empty. {@code term} is the server's term at the time of the request.
+     * The storage thread's confirmation that a write is durable. The log is durable up to the entry identified by
+     * {@code logTerm} and {@code index}. A non-empty {@code snapshot} is durable too. {@code term} is the server's term
+     * at the time it requested the write.
      */
     record StorageAppendReply(long to, long term, long logTerm, long index, Snapshot snapshot) implements Message {
         @Override

@@ -4,14 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A server's outgoing messages. Messages that vouch for its state, such as votes and acknowledgments, are held until
- * that state is durable (thesis §3.8). All others are sent immediately.
+ * Queues a server's outgoing messages. Votes and append acknowledgments are held back until the state that they report
+ * is durable (thesis §3.8). Rejections are held back too, so that responses stay in order. Other messages can be sent
+ * immediately.
  *
- * <p>A candidate's vote for itself and a leader's own acknowledgment are held too. They are addressed to the server
- * itself, and count when they are delivered. Rejections are also held, which keeps a server's responses in order.
+ * <p>A candidate's vote for itself and a leader's acknowledgment of its own entries are also held back. They are
+ * messages from the server to itself, and count toward a quorum only when they are delivered.
  */
 final class Outbox {
-    /** The initial capacity of the lists, enough for one message per peer plus those to the server's own threads. */
+    /** The initial capacity of the message lists, which is enough for a typical batch of outgoing messages. */
     private static final int USUAL = 4;
 
     private final long self;
@@ -42,7 +43,8 @@ final class Outbox {
     }
 
     /**
-     * Merges an append into the last queued append to the same member, if its entries follow directly.
+     * Merges an append message into the last queued append message for the same member, if their entries are
+     * contiguous.
      *
      * @param maxSize the maximum encoded size of the entries in one append
      * @return true if the append was merged, and false if it must be sent separately

@@ -315,9 +315,9 @@ public final class RaftConfig {
         }
 
         /**
-         * Sets this server's election priority. It does not vote for a candidate with a lower priority, unless the
-         * candidate's log is longer than its own. Candidates that run etcd's raft library have priority 0, which is
-         * also the default.
+         * Sets this server's election priority. This server does not vote for a candidate with a lower priority, unless
+         * the candidate's log is longer than its own. The default is 0, which is also the priority of candidates that
+         * run etcd's raft library.
          */
         public Builder priority(long value) {
             priority = value;
@@ -372,8 +372,9 @@ public final class RaftConfig {
         }
 
         /**
-         * Sets which entries count against {@link #maxUncommittedSize}. {@link UncommittedSizeRule#UNTIL_HANDED_OUT}
-         * requires that limit to be at least {@link #maxSizePerMessage}.
+         * Sets the rule that determines which entries count against {@link #maxUncommittedSize}. With
+         * {@link UncommittedSizeRule#UNTIL_HANDED_OUT}, {@code maxUncommittedSize} must be at least
+         * {@link #maxSizePerMessage}.
          */
         public Builder uncommittedSizeRule(UncommittedSizeRule value) {
             uncommittedSizeRule = value;

@@ -28,10 +28,10 @@ final class RaftLog {
     /** The number of committed entries that may be applied before storage has persisted them. */
     private long maxUnpersistedApply;
 
-    /** The highest index known to be on a quorum. */
+    /** The commit index: the highest log index known to be stored on a quorum. */
     private long committed;
 
-    /** The highest index handed out to be applied. */
+    /** The highest log index that has been passed to the application for applying. */
     private long applying;
 
     /** The highest index known to be applied. */
@@ -40,7 +40,8 @@ final class RaftLog {
     private long applyingSize;
 
     /**
-     * Whether handing out committed entries is paused by the size limit, which avoids many small {@link Ready} batches.
+     * Whether delivery of committed entries to the application is paused because too many bytes are waiting to be
+     * applied. Pausing avoids many small {@link Ready} batches.
      */
     private boolean applyingPaused;
 
@@ -100,7 +101,10 @@ final class RaftLog {
         return new EntryId(term, index);
     }
 
-    /** The term at {@code index}; {@link Storage#COMPACTED} or {@link Storage#UNAVAILABLE} where there is none. */
+    /**
+     * Returns the term of the entry at {@code index}. Returns {@link Storage#COMPACTED} if the entry has been
+     * compacted, or {@link Storage#UNAVAILABLE} if the index is past the end of the log.
+     */
     long term(long index) {
         long term = unstable.termOrNone(index);
         if (term != -1) {
@@ -113,7 +117,7 @@ final class RaftLog {
         return index > lastIndex() ? Storage.UNAVAILABLE : storage.term(index);
     }
 
-    /** The term at {@code index}, or 0 where there is none. */
+    /** Returns the term of the entry at {@code index}, or 0 if the log has no such entry. */
     long termOrZero(long index) {
         return Math.max(term(index), 0);
     }
@@ -170,7 +174,10 @@ final class RaftLog {
         return log.lostEntries(true, "entry %d conflict with committed entry [committed(%d)]", index, committed);
     }
 
-    /** Appends entries, replacing everything at and after the first of them. Returns the last index. */
+    /**
+     * Appends entries, overwriting any existing entries from the first new entry's index on. Returns the log's last
+     * index.
+     */
     long append(List<Entry> entries) {
         if (!entries.isEmpty()) {
             long after = entries.get(0).index() - 1;
@@ -203,8 +210,9 @@ final class RaftLog {
     }
 
     /**
-     * Returns the last entry at or before {@code index} whose term is at most {@code term}. That is the last entry at
-     * which this log can match a log that has {@code term} at {@code index}. The returned term is 0 if it is unknown.
+     * Finds the last entry at or before {@code index} whose term is at most {@code term}. No later entry can match
+     * another server's log that has {@code term} at {@code index}. If the found entry's term is unknown, the returned
+     * ID has term 0.
      */
     EntryId findConflictByTerm(long index, long term) {
         for (long i = index; i > 0; i--) {
@@ -219,7 +227,10 @@ final class RaftLog {
         return new EntryId(0, 0);
     }
 
-    /** Commits up to {@code index} if its entry is of {@code term}, which must be the leader's own (§5.4.2). */
+    /**
+     * Advances the commit index to {@code index} if the entry at that index has the given term, and returns true if it
+     * advanced. A leader must pass its current term (§5.4.2).
+     */
     boolean maybeCommit(long term, long index) {
         if (term != 0 && index > committed && matches(term, index)) {
             commitTo(index);
@@ -243,7 +254,7 @@ final class RaftLog {
         observer.onCommit(index);
     }
 
-    /** Takes over a stored commit index when a server starts. */
+    /** Restores the persisted commit index at startup. */
     void loadCommitted(long index) {
         committed = index;
     }
@@ -258,7 +269,7 @@ final class RaftLog {
         applyingPaused = applyingSize >= maxApplyingSize;
     }
 
-    /** Notes that committed entries up to {@code index} were handed out. */
+    /** Records that the committed entries up to {@code index} have been passed to the application for applying. */
     void acceptApplying(long index, long size, boolean allowUnstable) {
         if (index > committed) {
             throw log.fatal(
@@ -313,19 +324,22 @@ final class RaftLog {
         return committed - stored <= maxUnpersistedApply ? committed : stored + maxUnpersistedApply;
     }
 
-    /** Whether a snapshot waits to be stored, or is being stored. */
+    /** Checks whether a received snapshot has yet to be persisted. */
     boolean hasPendingSnapshot() {
         return unstable.snapshot() != null;
     }
 
-    /** The snapshot to send to a follower, of at least {@code atLeast}, or null if there is none right now. */
+    /**
+     * Returns a snapshot to send to a follower, or null if no snapshot with an index of at least {@code atLeast} is
+     * available.
+     */
     @Nullable
     Snapshot snapshot(long atLeast, long to) {
         Snapshot pending = unstable.snapshot();
         return pending != null && pending.index() >= atLeast ? pending : storage.snapshot(atLeast, to);
     }
 
-    /** Replaces the log by a snapshot. */
+    /** Replaces the whole log with a snapshot. */
     void restore(Snapshot snapshot) {
         log.info("log [%s] starts to restore snapshot [index: %d, term: %d]", this, snapshot.index(), snapshot.term());
         committed = snapshot.index();
@@ -337,8 +351,8 @@ final class RaftLog {
     }
 
     /**
-     * The entries from {@code index} on, at most {@code maxSize} bytes of them but at least one; null if storage has to
-     * fetch them first.
+     * Returns the entries from {@code index} on, limited to {@code maxSize} bytes. The first entry is returned even if
+     * it exceeds the limit. Returns null if storage must first load the entries asynchronously.
      */
     @Nullable
     List<Entry> entriesFrom(long index, long maxSize, EntryFetch fetch) throws CompactedException {
@@ -346,8 +360,9 @@ final class RaftLog {
     }
 
     /**
-     * Whether an unapplied entry in [low, high) changes the configuration. Only entries from before the start are read,
-     * each at most once, and in pages so that memory stays bounded.
+     * Checks whether any unapplied entry in [low, high) is a configuration change. Entries that were stored before
+     * startup are read from storage once, in pages, so that memory use stays bounded. Newer entries need not be read,
+     * because they were examined when they were appended.
      */
     boolean anyConfChange(long low, long high) {
         long next = Math.max(confChanges.unreadFrom(), Math.max(applied + 1, firstIndex()));
@@ -363,7 +378,10 @@ final class RaftLog {
         return confChanges.anyIn(low, high);
     }
 
-    /** The entries in [low, high), at most {@code maxSize} bytes of them but at least one. */
+    /**
+     * Returns the entries in [low, high), limited to {@code maxSize} bytes. The first entry is returned even if it
+     * exceeds the limit.
+     */
     List<Entry> slice(long low, long high, long maxSize) throws CompactedException {
         List<Entry> entries = slice(low, high, maxSize, null);
         if (entries == null) {
@@ -372,7 +390,10 @@ final class RaftLog {
         return entries;
     }
 
-    /** The entries in [low, high), or null if storage must fetch them first. That needs a non-null {@code fetch}. */
+    /**
+     * Returns the entries in [low, high), limited to {@code maxSize} bytes. If {@code fetch} is not null, storage may
+     * load the entries asynchronously, in which case this method returns null.
+     */
     private @Nullable List<Entry> slice(long low, long high, long maxSize, @Nullable EntryFetch fetch)
             throws CompactedException {
         if (low > high) {
@@ -402,7 +423,7 @@ final class RaftLog {
         if (stored == null) {
             return null;
         }
-        // Storage stopped at the limit, or the next entry would exceed it: the unstable part must not be appended.
+        // Return only the stored entries if they cover the whole range, or if the size limit has cut them short.
         if (high <= border || stored.size() < cut - low) {
             return stored;
         }

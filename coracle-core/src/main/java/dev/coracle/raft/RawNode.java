@@ -54,8 +54,8 @@ public final class RawNode {
     private HardState shownHardState;
 
     /**
-     * In synchronous mode, the server's responses to itself that {@link #advance} delivers; null unless a {@link Ready}
-     * is outstanding.
+     * The messages from this server to itself that {@link #advance} delivers once the current {@link Ready} has been
+     * processed. Null if no {@code Ready} is outstanding, and always null with asynchronous storage writes.
      */
     private @Nullable List<Message> stepsOnAdvance;
 
@@ -172,7 +172,7 @@ public final class RawNode {
                 || server.hasReadStates();
     }
 
-    // These checks run far more often than the state changes, so they avoid allocating the records.
+    // Compare the fields directly instead of allocating state records, because these checks run very often.
 
     private boolean softStateChanged() {
         return server.leader() != shownSoftState.leader() || server.role().name() != shownSoftState.role();
@@ -208,8 +208,8 @@ public final class RawNode {
         if (async) {
             if (!entries.isEmpty() || !toStore.isEmpty() || !snapshot.isEmpty() || !afterAppend.isEmpty()) {
                 if (stored != null) {
-                    // Add this response last, so that the earlier acknowledgments can still look up their terms without
-                    // reading storage.
+                    // Add the storage confirmation last. It removes entries from the in-memory unstable log, and the
+                    // responses before it would then have to read their terms from storage.
                     afterAppend.add(stored);
                 }
                 messages.add(new StorageAppend(server.id, toStore, entries, snapshot, afterAppend));
@@ -251,9 +251,9 @@ public final class RawNode {
     }
 
     /**
-     * Creates the response that the storage thread returns after a write. It names the log's last entry and the current
-     * term, so that a stale response for overwritten entries can be recognized. Every write carries such a response
-     * while entries are unstable, so that a valid one eventually arrives.
+     * Creates the response that the storage thread returns after a write. The response contains the ID of the log's
+     * last entry and the current term, so that the server can ignore it if the entries have been overwritten in the
+     * meantime. Because a response may be ignored, every write carries one for as long as any entry is unconfirmed.
      */
     private StorageAppendReply storedReply(Snapshot snapshot) {
         EntryId last = server.raftLog.unstable().size() > 0 ? server.raftLog.lastId() : new EntryId(0, 0);
@@ -273,7 +273,7 @@ public final class RawNode {
         }
     }
 
-    // ---- the rest
+    // ---- bootstrap, status and other requests
 
     /**
      * Initializes a new server with the cluster's initial members. They are written as committed configuration changes
@@ -339,10 +339,12 @@ public final class RawNode {
     }
 
     /**
-     * Asks the leader for a snapshot that covers this follower's whole log, for an application that has lost its state.
-     * The follower accepts no entries until the snapshot arrives in a {@link Ready}, and the application must restore
-     * it even if it has already applied that index. The request ends with the term. This is an extension of raft-rs,
-     * which all servers must support.
+     * Asks the leader for a snapshot that covers this follower's whole log. Use this if the application has lost its
+     * state.
+     *
+     * <p>The follower accepts no entries until the snapshot arrives in a {@link Ready}. The application must then
+     * restore the snapshot, even if it has already applied that index. The request is dropped when the term changes.
+     * This is an extension of raft-rs, and every server in the cluster must support it.
      */
     public RequestOutcome requestSnapshot() {
         return server.role().requestSnapshot();
@@ -402,10 +404,12 @@ public final class RawNode {
     }
 
     /**
-     * Assigns members to commit groups, such as data centers; group 0 removes an assignment. With
-     * {@link RaftConfig.Builder#groupCommit}, an entry is committed when it is on a majority and on members of two
-     * groups. If some voters have no group and the rest share one, the entry must be on all voters. Call this on every
-     * potential leader, and again after a restart.
+     * Assigns members to commit groups, such as data centers. Group 0 removes a member's assignment. Assignments are
+     * neither replicated nor persisted, so call this on every potential leader, and again after a restart.
+     *
+     * <p>With {@link RaftConfig.Builder#groupCommit}, an entry is committed when it is stored on a majority and on
+     * members of two different groups. If some voters have no group and all others are in the same group, the entry
+     * must be stored on all voters.
      */
     public void assignCommitGroups(Map<Long, Long> groupOfMember) {
         groupOfMember.forEach(server.groups::assign);

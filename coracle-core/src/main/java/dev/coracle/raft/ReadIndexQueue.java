@@ -7,12 +7,12 @@ import java.util.Arrays;
 import java.util.function.ObjLongConsumer;
 
 /**
- * The reads that are waiting for a quorum to confirm this server's leadership (thesis §6.4). Each leadership has its
- * own queue.
+ * The reads that are waiting for a quorum to confirm this server's leadership (thesis §6.4). A server creates a new
+ * queue each time it becomes leader.
  *
  * <p>Reads are numbered from 1, and each heartbeat carries the newest number. A follower's response confirms all reads
- * up to that number, because they arrived before the heartbeat was sent. Unlike the requests' own contexts, the numbers
- * stay unique if a request is duplicated.
+ * up to that number, because those reads arrived before the heartbeat was sent. Numbers are used instead of the
+ * requests' context bytes, because a duplicated request would repeat its context.
  */
 final class ReadIndexQueue implements AckedIndexes {
     private record Waiting(Message.ReadIndex request, long index) {}
@@ -38,7 +38,10 @@ final class ReadIndexQueue implements AckedIndexes {
         return waiting.size();
     }
 
-    /** Adds a read that needs the state at {@code index}, the commit index at this moment. */
+    /**
+     * Queues a read request. {@code index} is the current commit index, which must be applied before the read is
+     * served.
+     */
     void add(Message.ReadIndex request, long index) {
         waiting.add(new Waiting(request, index));
     }
@@ -60,7 +63,10 @@ final class ReadIndexQueue implements AckedIndexes {
         return confirmed + waiting.size();
     }
 
-    /** Notes that a member confirmed all reads up to the number in a heartbeat's context. */
+    /**
+     * Records a member's heartbeat response, which confirms this server's leadership for all reads up to the read
+     * number in {@code context}.
+     */
     void acknowledge(long id, Bytes context) {
         if (context.length() != Long.BYTES) {
             return;
@@ -76,7 +82,7 @@ final class ReadIndexQueue implements AckedIndexes {
         acknowledge(id, position);
     }
 
-    /** Notes that the leader itself confirms all reads so far. */
+    /** Counts the leader itself toward the quorum of every queued read. */
     void acknowledgeAll(long self) {
         acknowledge(self, newest());
     }

@@ -190,8 +190,8 @@ final class Replicator {
         switch (progress.state()) {
             case PROBE -> progress.becomeReplicate();
             case SNAPSHOT -> {
-                // Resume normal replication as soon as the member is within reach of the log, no matter which snapshot
-                // got it there.
+                // Resume normal replication as soon as the leader's log contains the member's next entry. It does not
+                // matter whether the member caught up with the pending snapshot or with another one.
                 if (progress.match() + 1 >= raftLog.firstIndex()) {
                     debug(
                             "%x recovered from needing snapshot, resumed sending replication messages to %x [%s]",
@@ -206,9 +206,11 @@ final class Replicator {
     }
 
     /**
-     * Looks for the place where the logs agree. The follower skipped what is too new in its log; here what is newer than
-     * its hint is skipped as well, so that one round trip is needed for each term, not for each entry. In these logs
-     * (terms by index) the follower rejects index 9, hints at (term 3, index 6), and the leader goes on to index 4:
+     * Handles a rejected append by choosing an earlier index to probe. The follower's hint is its last entry that could
+     * match. The leader also skips its own entries whose term is higher than the hint's term. Finding the matching
+     * entry
+     * therefore takes one round trip per term instead of one per entry. In this example, the rows show the term of each
+     * entry:
      *
      * <pre>
      *   index     1 2 3 4 5 6 7 8 9
@@ -216,7 +218,8 @@ final class Replicator {
      *   follower  1 1 1 1 2 3 6 6 6
      * </pre>
      *
-     * At index 5 and 6 the leader has term 5, at which the follower, with at most 3 there, cannot match.
+     * <p>The follower rejects index 9 with the hint (term 3, index 6). The leader's entries 5 and 6 have term 5 and so
+     * cannot match, and the leader probes index 4 next.
      */
     private void onRejection(Message.AppendReply message, Progress progress) {
         server.log.debug(
@@ -238,8 +241,9 @@ final class Replicator {
 
     /** Handles a follower's request for a snapshot. The follower accepts no entries until it receives one. */
     private boolean onSnapshotRequest(Message.AppendReply message, Progress progress) {
-        // Treat the request as an acknowledgment if the follower's last entry matches, because its log is durable. The
-        // snapshot must cover that entry, which may have to be committed first.
+        // A snapshot request identifies the follower's last durable entry. If that entry matches the leader's log,
+        // count the request as an acknowledgment. The acknowledgment may be needed to commit the entry, which the
+        // snapshot must cover.
         boolean moved = message.logTerm() > 0
                 && raftLog.matches(message.logTerm(), message.rejectHint())
                 && progress.maybeUpdate(message.rejectHint());
@@ -302,7 +306,7 @@ final class Replicator {
             progress.becomeProbe();
             debug("%x snapshot succeeded, resumed sending replication messages to %x [%s]", from, progress);
         }
-        // Pause until the member responds to the snapshot or, after a failure, to the next heartbeat.
+        // Pause appends to the member. They resume when it acknowledges the snapshot or responds to a heartbeat.
         progress.setPaused(true);
     }
 

@@ -48,7 +48,7 @@ final class RoleTransitions {
         return next == null ? null : next.get(to);
     }
 
-    /** Throws unless a server may go from one role to the other. */
+    /** Throws an exception if the transition between the given roles is not allowed. */
     static void check(RoleName from, RoleName to) {
         if (occasion(from, to) == null) {
             throw Check.fail("invalid transition [%s -> %s]", text(from), text(to));

@@ -33,8 +33,8 @@ final class Server {
     final Tuning tuning;
 
     /**
-     * The application's assignment of members to commit groups. It outlives a leadership, because it may be set on any
-     * member.
+     * The application's assignment of members to commit groups, such as data centers. It is kept here rather than in
+     * the leader role, because the application may set it while this server is a follower.
      */
     final CommitGroups groups = new CommitGroups();
 
@@ -43,7 +43,7 @@ final class Server {
     /** The current term, which never decreases. */
     private long term;
 
-    /** Whom this server voted for in this term. Invariant: set at most once a term. */
+    /** The candidate that this server voted for in the current term, if any. It is set at most once per term. */
     private long vote = RawNode.NONE;
 
     /** The known leader. Within one term it refers to at most one server, but may be cleared and set again. */
@@ -118,7 +118,7 @@ final class Server {
         return outbox;
     }
 
-    /** The current leader's own state, or null on others. */
+    /** Returns this server's leader role, or null if this server is not the leader. */
     @Nullable
     Leader leading() {
         return role instanceof Leader leading ? leading : null;
@@ -256,9 +256,10 @@ final class Server {
         switch (message.type()) {
             case APPEND, HEARTBEAT -> {
                 if (tuning.checkQuorum || config.preVote) {
-                    // This server has a higher term after being isolated, but leases or pre-votes keep it from winning.
-                    // Respond so that the leader learns the term and steps down; otherwise this server could never
-                    // rejoin.
+                    // The sender is a leader with an older term, perhaps because this server raised its term while it
+                    // was partitioned. Respond so that the leader learns the new term and steps down. Otherwise this
+                    // server could never rejoin, because the other servers ignore its vote requests while they have a
+                    // leader.
                     send(Message.AppendReply.accepted(id, message.from(), term, 0));
                 } else {
                     logLowerTerm(message);
@@ -270,8 +271,8 @@ final class Server {
                 send(Message.VoteResponse.of(true, id, message.from(), term, true));
             }
             case STORAGE_APPEND_REPLY -> {
-                // Ignore the confirmation of entries, which may have been overwritten since. A snapshot is committed,
-                // and so is valid in any term.
+                // This storage confirmation is from an earlier term. Ignore it for entries, because they may have been
+                // overwritten since. It still applies to a snapshot, because a snapshot contains only committed state.
                 if (message.index() != 0) {
                     log.info(
                             "%x [term: %d] ignored entry appends from a %s message with lower term [term: %d]",
@@ -333,13 +334,19 @@ final class Server {
         commitByVote(message.commit(), message.commitTerm());
     }
 
-    /** Whether a candidate's log is as new as ours, and its priority as high unless its log is longer. */
+    /**
+     * Checks whether a candidate qualifies for this server's vote. Its log must be at least as up to date as this
+     * server's. Its election priority must also be at least as high, unless its log is longer.
+     */
     private boolean isUpToDate(Message.VoteRequest message) {
         return raftLog.isUpToDate(new EntryId(message.logTerm(), message.index()))
                 && (message.index() > raftLog.lastIndex() || tuning.priority <= message.priority());
     }
 
-    /** Returns the last committed entry to include in a message, or 0/0 if sharing the commit index is disabled. */
+    /**
+     * Returns the ID of the last committed entry, to be included in vote messages. Returns {@link EntryId#NONE} if the
+     * {@code shareCommit} setting is off.
+     */
     EntryId sharedCommit() {
         if (!config.shareCommit) {
             return EntryId.NONE;
@@ -389,12 +396,15 @@ final class Server {
         }
     }
 
-    /** Whether this server may lead: a voter, and not about to be replaced by a snapshot. */
+    /**
+     * Checks whether this server may become leader, which requires that it is a voter and has no snapshot waiting to be
+     * installed.
+     */
     private boolean isPromotable() {
         return configuration.isMember(id) && !configuration.learners().contains(id) && !raftLog.hasPendingSnapshot();
     }
 
-    /** Starts an election, with a pre-vote if the configuration says so. */
+    /** Starts an election, beginning with a pre-vote if pre-voting is enabled. */
     RequestOutcome campaign() {
         return startElection(config.preVote ? Campaign.PRE_ELECTION : Campaign.ELECTION);
     }
@@ -434,7 +444,7 @@ final class Server {
         for (int i = 0; i < voters.size(); i++) {
             long voter = voters.at(i);
             if (voter == id) {
-                // Send the own vote to this server itself. It is delivered, and counted, once the term and vote are
+                // The candidate votes for itself with a message to itself, so that the vote counts only once it is
                 // durable.
                 send(Message.VoteResponse.of(preVote, id, id, electionTerm, false));
                 continue;
@@ -588,10 +598,10 @@ final class Server {
     }
 
     /**
-     * Replaces the log with a leader's snapshot, unless the log already contains everything in the snapshot.
+     * Replaces the log with a leader's snapshot, unless the log already contains everything in the snapshot. If this
+     * server requested the snapshot, it replaces the log even in that case, provided that it covers the whole log.
      *
-     * @param requested the minimum index of a snapshot that this server requested, or 0. A requested snapshot always
-     *     replaces the log; the log ends at that index, so no acknowledged entry is lost
+     * @param requested the minimum index of the snapshot that this server requested, or 0 if it requested none
      * @return true if the log was replaced
      */
     boolean restore(Snapshot snapshot, long requested) {

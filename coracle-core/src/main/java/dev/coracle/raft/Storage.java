@@ -43,9 +43,10 @@ public interface Storage {
     /**
      * Returns the persisted hard state, and the configuration of the latest snapshot.
      *
-     * <p>At most one configuration change may follow the commit index in the log, or two leaders could be elected.
-     * Unless entries and hard state are stored atomically, raise the commit index at each start to the second-to-last
-     * change in the log. The presence of the last change proves that it was committed.
+     * <p>The log must contain at most one configuration change after the returned commit index, or two leaders could be
+     * elected. If your storage does not write entries and hard state atomically, raise the commit index at startup to
+     * at least the second-to-last configuration change in the log. That is safe, because a change is appended only
+     * after the previous change has been committed.
      */
     InitialState initialState();
 

@@ -4,29 +4,33 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of the log that storage has not confirmed: entries from {@link #offset} on, and perhaps a snapshot that
- * replaces everything before them. Some of it is in progress: handed out to be stored, and not confirmed.
+ * The tail of the log that storage has not yet confirmed as durable. It consists of the entries from {@link #offset}
+ * on, and
+ * possibly a snapshot that replaces all earlier entries. An entry is "in progress" once it has been passed to storage.
  *
  * <pre>
- *   stored ...  | in progress   | not handed out |
- *               ^offset         ^offsetInProgress ^end
+ *   durable ... | in progress   | not yet passed to storage |
+ *               ^offset         ^offsetInProgress           ^end
  * </pre>
  *
- * Storage may hold entries at and after {@code offset} as well: an older version, or what is in progress.
+ * <p>Storage may also contain entries at and after {@code offset}. Those are either in progress or about to be
+ * overwritten.
  */
 final class Unstable {
     private static final Entry[] NOTHING = {};
 
     private final Log log;
 
-    /** Invariant: with a snapshot, {@code offset >= snapshot.index() + 1}. */
+    /**
+     * A received snapshot that is not yet durable, or null. If there is one, {@code offset >= snapshot.index() + 1}.
+     */
     private @Nullable Snapshot snapshot;
 
     private boolean snapshotInProgress;
 
     /**
-     * The unstable entries. Log index i is at {@code array[start + i - offset]}, and slots below {@code end} are never
-     * overwritten.
+     * The entries that are not yet durable. The entry with log index i is at {@code array[start + i - offset]}.
+     * Elements below {@code end} are never overwritten, because lists returned to callers are views of this array.
      */
     private Entry[] array = NOTHING;
 
@@ -35,7 +39,10 @@ final class Unstable {
 
     private long offset;
 
-    /** Invariant: {@code offset <= offsetInProgress <= offset + size()}. */
+    /**
+     * The index of the first entry that has not yet been passed to storage. Invariant:
+     * {@code offset <= offsetInProgress <= offset + size()}.
+     */
     private long offsetInProgress;
 
     Unstable(long offset, Log log) {
@@ -65,7 +72,9 @@ final class Unstable {
         return snapshot;
     }
 
-    /** The index of the last entry, or of the snapshot; -1 if there is neither. */
+    /**
+     * Returns the index of the last unpersisted entry, or else of the unpersisted snapshot, or -1 if there is neither.
+     */
     long lastIndexOrNone() {
         if (size() > 0) {
             return offset + size() - 1;
@@ -73,7 +82,7 @@ final class Unstable {
         return snapshot == null ? -1 : snapshot.index();
     }
 
-    /** The term at {@code index}, or -1 if it is not here. */
+    /** Returns the term at {@code index}, or -1 if no unpersisted entry or snapshot has that index. */
     long termOrNone(long index) {
         if (index < offset) {
             return snapshot != null && snapshot.index() == index ? snapshot.term() : -1;
@@ -81,7 +90,7 @@ final class Unstable {
         return index - offset < size() ? entry(index).term() : -1;
     }
 
-    /** The entries that were not handed out yet. */
+    /** Returns the entries that have not yet been passed to storage. */
     List<Entry> nextEntries() {
         return slice(offsetInProgress, offset + size());
     }
@@ -90,7 +99,9 @@ final class Unstable {
         return offsetInProgress < offset + size();
     }
 
-    /** The snapshot, unless it was handed out. */
+    /**
+     * Returns the snapshot that must be persisted, or null if there is none or it has already been passed to storage.
+     */
     @Nullable
     Snapshot nextSnapshot() {
         return snapshotInProgress ? null : snapshot;
@@ -103,11 +114,12 @@ final class Unstable {
     }
 
     /**
-     * Handles storage's confirmation of all entries up to the given one. A confirmation of an entry that has since been
-     * overwritten is recognized by its term, and ignored.
+     * Handles storage's confirmation that all entries up to the given term and index are durable. The confirmation is
+     * ignored if that entry has since been overwritten.
      *
-     * <p>A snapshot before that entry must be confirmed earlier or together with it, or the log would end below the
-     * commit index. That holds because storage responds in order, and a failed write stops the server.
+     * <p>A pending snapshot must be confirmed no later than the entries that follow it, or the log would appear to end
+     * before the commit index. This is guaranteed because storage responds in order, and a failed write stops the
+     * server.
      */
     void stableTo(long term, long index) {
         long ours = termOrNone(index);
@@ -135,7 +147,7 @@ final class Unstable {
         }
     }
 
-    /** Handles storage's confirmation of the snapshot. */
+    /** Handles storage's confirmation that the snapshot with the given index is durable. */
     void stableSnapshotTo(long index) {
         if (snapshot != null && snapshot.index() == index) {
             snapshot = null;
@@ -154,7 +166,7 @@ final class Unstable {
         snapshotInProgress = false;
     }
 
-    /** Appends entries, replacing everything at and after the first of them. */
+    /** Appends entries, overwriting any existing entries from the first new entry's index on. */
     void truncateAndAppend(List<Entry> entries) {
         long from = entries.get(0).index();
         Check.that(from <= offset + size(), "unstable log would get a gap: from %d, end %d", from, offset + size());
@@ -203,7 +215,7 @@ final class Unstable {
         return array[start + (int) (index - offset)];
     }
 
-    /** The entries in [low, high), a view that never changes. */
+    /** Returns an immutable view of the entries in [low, high). */
     List<Entry> slice(long low, long high) {
         Check.that(low <= high, "invalid unstable.slice %d > %d", low, high);
         Check.that(

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.function.LongPredicate;
 
 /**
- * Changes configurations (thesis §4), one voter at a time or any number through a joint configuration. Pure functions:
- * what they are given stays as it is, and a change that is refused has changed nothing.
+ * Computes the cluster configuration that results from a membership change (thesis §4). A simple change affects one
+ * voter, and a change through joint consensus may affect any number. The methods do not modify their arguments.
  */
 public final class Changer {
     private Changer() {}
@@ -30,7 +30,10 @@ public final class Changer {
         }
     }
 
-    /** Leaves or enters a joint configuration or makes a simple change, whichever {@code change} asks for. */
+    /**
+     * Returns the result of applying a change to a configuration. Depending on the change, this enters joint consensus,
+     * leaves joint consensus, or makes a simple change.
+     */
     public static Result apply(Configuration configuration, ConfChangeV2 change) throws InvalidConfChangeException {
         if (change.leavesJoint()) {
             return leaveJoint(configuration);
@@ -42,8 +45,8 @@ public final class Changer {
     }
 
     /**
-     * Changes at most one voter, and any number of learners. Majorities before and after one such change overlap, so it
-     * needs no joint configuration (thesis §4.1).
+     * Applies a simple change, which adds or removes at most one voter and any number of learners. Such a change needs
+     * no joint consensus, because any majorities of the old and the new voters overlap (thesis §4.1).
      */
     public static Result simple(Configuration configuration, List<ConfChangeSingle> changes)
             throws InvalidConfChangeException {
@@ -56,16 +59,16 @@ public final class Changer {
         return draft.finish();
     }
 
-    /** The number of ids that are in one set and not in the other. */
+    /** Returns the number of IDs that are in exactly one of the two sets. */
     private static int differences(IdSet one, IdSet other) {
         return 2 * one.union(other).size() - one.size() - other.size();
     }
 
     /**
-     * Enters a joint configuration (thesis §4.3): the present voters become the outgoing half, and the incoming half is
-     * the present voters changed.
+     * Enters a joint configuration (thesis §4.3). The current voters become the outgoing voters. The incoming voters
+     * are the current voters with the given changes applied.
      *
-     * @param autoLeave whether the leader shall leave it by itself
+     * @param autoLeave whether the leader should leave the joint configuration automatically
      */
     public static Result enterJoint(Configuration configuration, boolean autoLeave, List<ConfChangeSingle> changes)
             throws InvalidConfChangeException {
@@ -78,7 +81,7 @@ public final class Changer {
         return draft.finish();
     }
 
-    /** Leaves a joint configuration: the incoming half decides alone, and demoted voters become learners. */
+    /** Leaves a joint configuration. Only the incoming voters remain voters, and demoted voters become learners. */
     public static Result leaveJoint(Configuration configuration) throws InvalidConfChangeException {
         Draft draft = new Draft(configuration);
         require(configuration.isJoint(), "can't leave a non-joint config");
@@ -92,7 +95,10 @@ public final class Changer {
         }
     }
 
-    /** A configuration being changed. A node is in {@code members} exactly while a leader keeps track of it. */
+    /**
+     * A mutable copy of a configuration, to which changes are applied. {@code members} contains every node whose
+     * replication progress the leader tracks.
+     */
     private static final class Draft {
         private IdSet voters;
         private IdSet outgoing;
@@ -114,7 +120,7 @@ public final class Changer {
 
         void change(List<ConfChangeSingle> singles) throws InvalidConfChangeException {
             for (ConfChangeSingle single : singles) {
-                // An application cancels a change that it no longer wants by clearing its node id.
+                // Skip a change with node ID 0, which is how an application cancels a change.
                 if (single.nodeId() != 0) {
                     change(single);
                 }
@@ -140,7 +146,8 @@ public final class Changer {
 
         private void makeLearner(long id) {
             leaveSets(id);
-            // While the outgoing half still counts it as a voter it cannot be a learner: the sets must not overlap.
+            // A node cannot be both a voter and a learner, so an outgoing voter becomes a learner only when the joint
+            // configuration is left.
             if (outgoing.contains(id)) {
                 learnersNext = learnersNext.with(id);
             } else {
@@ -151,7 +158,8 @@ public final class Changer {
 
         private void remove(long id) {
             leaveSets(id);
-            // An outgoing voter still gets the log, for it is still needed to commit.
+            // Keep replicating to an outgoing voter, because it counts toward the quorum until the joint configuration
+            // is left.
             if (!outgoing.contains(id)) {
                 removeMember(id);
             }
@@ -171,7 +179,10 @@ public final class Changer {
             }
         }
 
-        /** Takes {@code id} out of all sets that a change may touch. */
+        /**
+         * Removes the node from the incoming voters, the learners and the future learners, but not from the outgoing
+         * voters.
+         */
         private void leaveSets(long id) {
             voters = voters.without(id);
             learners = learners.without(id);

@@ -13,10 +13,10 @@ public final class Restore {
     private Restore() {}
 
     /**
-     * The configuration that {@code confState} describes. It is reached by changes from the empty one, so nothing comes
-     * out that changes could not lead to.
+     * Returns the configuration that {@code confState} describes. It is built by applying membership changes to an
+     * empty configuration, so it is validated like any other configuration.
      *
-     * @throws InvalidConfChangeException if there is no such configuration, because the sets contradict each other
+     * @throws InvalidConfChangeException if the voter and learner sets in {@code confState} are inconsistent
      */
     public static Configuration restore(ConfState confState) throws InvalidConfChangeException {
         Configuration configuration = Configuration.EMPTY;

@@ -1,4 +1,4 @@
-/** Changes of the configuration as pure functions: configuration in, configuration and changed members out. */
+/** Computes the new cluster configuration, and the added and removed members, that result from a membership change. */
 @NullMarked
 package dev.coracle.raft.confchange;
 

@@ -14,7 +14,7 @@ public final class IdSet {
     /** The empty set. */
     public static final IdSet EMPTY = new IdSet(new long[0]);
 
-    /** Strictly ascending by {@link Long#compareUnsigned}; never changed. */
+    /** The IDs without duplicates, sorted by {@link Long#compareUnsigned}. The array is never modified. */
     private final long[] ids;
 
     private IdSet(long[] ids) {
@@ -26,7 +26,7 @@ public final class IdSet {
         if (ids.length == 0) {
             return EMPTY;
         }
-        // Flipping the top bit turns the unsigned order into the signed one.
+        // Flip the sign bit, so that a signed sort orders the IDs as unsigned numbers.
         long[] sorted = new long[ids.length];
         for (int i = 0; i < ids.length; i++) {
             sorted[i] = ids[i] ^ Long.MIN_VALUE;
@@ -42,7 +42,7 @@ public final class IdSet {
         return new IdSet(Arrays.copyOf(sorted, size));
     }
 
-    /** The set of {@code ids}. */
+    /** Returns a set of the given IDs. */
     public static IdSet of(Collection<Long> ids) {
         long[] each = new long[ids.size()];
         int count = 0;
@@ -52,27 +52,27 @@ public final class IdSet {
         return of(each);
     }
 
-    /** The number of ids. */
+    /** Returns the number of IDs in this set. */
     public int size() {
         return ids.length;
     }
 
-    /** Tells whether there are none. */
+    /** Returns true if this set is empty. */
     public boolean isEmpty() {
         return ids.length == 0;
     }
 
-    /** The id at {@code position}, counted from 0 in ascending order. */
+    /** Returns the ID at the given zero-based position in ascending order. */
     public long at(int position) {
         return ids[position];
     }
 
-    /** Tells whether {@code id} is in the set. */
+    /** Returns true if this set contains the given ID. */
     public boolean contains(long id) {
         return positionOf(id) >= 0;
     }
 
-    /** The position of {@code id}, or {@code -(insertion position) - 1} if it is not in the set. */
+    /** Returns the position of the given ID, or {@code -(insertion position) - 1} if it is not in this set. */
     public int positionOf(long id) {
         int low = 0;
         int high = ids.length - 1;
@@ -117,7 +117,7 @@ public final class IdSet {
         return new IdSet(shorter);
     }
 
-    /** The ids that are in this set or in {@code other}. */
+    /** Returns the union of this set and {@code other}. */
     public IdSet union(IdSet other) {
         if (other.isEmpty() || equals(other)) {
             return this;
@@ -130,7 +130,7 @@ public final class IdSet {
         return of(both);
     }
 
-    /** The ids in ascending order, as an unmodifiable list. */
+    /** Returns the IDs in ascending order, as an unmodifiable list. */
     public List<Long> toList() {
         List<Long> list = new ArrayList<>(ids.length);
         for (long id : ids) {
@@ -149,7 +149,7 @@ public final class IdSet {
         return Arrays.hashCode(ids);
     }
 
-    /** The ids in lower-case hexadecimal, separated by blanks. */
+    /** Returns the IDs in lowercase hexadecimal, separated by spaces. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder();

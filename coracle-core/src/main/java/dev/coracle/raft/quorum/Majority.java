@@ -5,8 +5,8 @@ import java.util.Locale;
 /**
  * Computes commit indexes and vote results for the majority of one set of voters.
  *
- * <p>The empty set agrees to everything. It represents the absent half of a joint configuration, which must never block
- * the other half.
+ * <p>An empty set of voters wins every vote and commits every index. This lets a non-joint configuration be treated as
+ * a joint configuration with no outgoing voters.
  */
 public final class Majority {
     /** The commit index of an empty set of voters, which is printed as "∞". */
@@ -15,16 +15,17 @@ public final class Majority {
     private Majority() {}
 
     /**
-     * The highest index that a majority of {@code voters} has acknowledged (§5.3), or {@link #EVERYTHING} without
-     * voters. The caller still has to check the term of the entry there (§5.4.2).
+     * Returns the highest index that a majority of {@code voters} has acknowledged (§5.3), or {@link #EVERYTHING} if
+     * there are no voters. Before committing, the caller must check that the entry at that index is from the current
+     * term (§5.4.2).
      */
     public static long committedIndex(IdSet voters, AckedIndexes acked) {
         int size = voters.size();
         if (size == 0) {
             return EVERYTHING;
         }
-        // The result is 0 or one of the voters' indexes. Counting for each is quadratic, but avoids allocating an array
-        // to sort, and clusters are small.
+        // Try each voter's acknowledged index as the commit index. This takes quadratic time, but clusters are small,
+        // and it avoids allocating an array to sort.
         long committed = 0;
         for (int i = 0; i < size; i++) {
             long candidate = acked.ackedIndex(voters.at(i));
@@ -36,9 +37,11 @@ public final class Majority {
     }
 
     /**
-     * Returns the highest index that is on a majority of the voters and in two commit groups, so that it survives the
-     * loss of any one group. If all voters are in one group, a majority is enough. If some voters have no group and the
-     * rest share one, all voters must have the index.
+     * Returns the highest index that is stored on a majority of the voters and in at least two commit groups, such as
+     * data centers. Such an entry survives the loss of any one group.
+     *
+     * <p>If all voters are in the same group, a majority is enough. If some voters have no group and all others are in
+     * the same group, the index must be stored on all voters.
      */
     public static long committedIndex(IdSet voters, AckedIndexes acked, Groups groups) {
         long committed = committedIndex(voters, acked);
@@ -151,7 +154,7 @@ public final class Majority {
         return text.toString();
     }
 
-    /** For each position in {@code voters}, how many have acknowledged less. */
+    /** Returns the bar length for each voter, which is the number of voters that have acknowledged a lower index. */
     private static int[] bars(IdSet voters, AckedIndexes acked) {
         int size = voters.size();
         int[] bars = new int[size];

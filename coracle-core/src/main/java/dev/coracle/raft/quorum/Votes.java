@@ -3,6 +3,9 @@ package dev.coracle.raft.quorum;
 /** Provides each voter's response in an election. */
 @FunctionalInterface
 public interface Votes {
-    /** 1 if {@code id} said yes, -1 if it said no, 0 if it has not answered. */
+    /**
+     * Returns 1 if the given voter has granted its vote, -1 if it has rejected the request, and 0 if it has not
+     * responded.
+     */
     int vote(long id);
 }

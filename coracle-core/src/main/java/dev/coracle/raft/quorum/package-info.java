@@ -1,4 +1,4 @@
-/** The arithmetic of majorities: pure functions over sets of voters, without state and without allocation. */
+/** Computes commit indexes and election results from sets of voters, for simple and joint majorities. */
 @NullMarked
 package dev.coracle.raft.quorum;
 

@@ -8,7 +8,7 @@ import java.util.Arrays;
 public final class CommitGroups implements Groups {
     private IdSet ids = IdSet.EMPTY;
 
-    /** The group, never 0, of the id at the same position in {@link #ids}. */
+    /** The commit group of each member, in the same order as {@link #ids}. No element is 0. */
     private long[] groups = {};
 
     /** Creates an assignment in which no member has a group. */
@@ -20,7 +20,7 @@ public final class CommitGroups implements Groups {
         return position < 0 ? 0 : groups[position];
     }
 
-    /** Puts a member into a group, or with 0 into none. */
+    /** Assigns a member to a commit group. Group 0 removes the member's assignment. */
     public void assign(long id, long group) {
         remove(id);
         if (group == 0) {

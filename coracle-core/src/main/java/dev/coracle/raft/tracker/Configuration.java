@@ -11,13 +11,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a cluster, as a server knows them (thesis §4). Immutable; the changer makes the next one and sees to
- * what holds between the sets:
+ * The immutable membership of a cluster, as known to one server (thesis §4). {@code Changer} creates new
+ * configurations, and enforces these invariants:
  *
  * <ul>
- *   <li>a learner is in neither half of the voters;
- *   <li>a member of {@code learnersNext} is an outgoing voter and not yet a learner;
- *   <li>unless joint, {@code outgoing} and {@code learnersNext} are empty and {@code autoLeave} is off.
+ *   <li>A learner is neither an incoming nor an outgoing voter.
+ *   <li>Each node in {@code learnersNext} is an outgoing voter, and is not yet a learner.
+ *   <li>In a non-joint configuration, {@code outgoing} and {@code learnersNext} are empty, and {@code autoLeave} is
+ *       false.
  * </ul>
  */
 public final class Configuration {
@@ -34,13 +35,13 @@ public final class Configuration {
     private final IdSet members;
 
     /**
-     * Takes the sets as they are.
+     * Creates a configuration from the given sets, without validating them.
      *
-     * @param voters the voters, of a joint configuration the incoming ones
-     * @param outgoing the voters of the configuration that a joint one leaves
-     * @param autoLeave whether the leader leaves the joint configuration by itself
-     * @param learners members that get the log and do not count
-     * @param learnersNext outgoing voters that become learners when the joint configuration is left
+     * @param voters the voters, or the incoming voters of a joint configuration
+     * @param outgoing the outgoing voters of a joint configuration, or an empty set
+     * @param autoLeave whether the leader leaves the joint configuration automatically
+     * @param learners the non-voting members
+     * @param learnersNext the outgoing voters that become learners when the joint configuration is left
      */
     public Configuration(IdSet voters, IdSet outgoing, boolean autoLeave, IdSet learners, IdSet learnersNext) {
         this.voters = voters;
@@ -52,32 +53,34 @@ public final class Configuration {
         this.members = allVoters.union(learners).union(learnersNext);
     }
 
-    /** The voters, of a joint configuration the incoming ones. */
+    /** Returns the voters. In a joint configuration, these are the incoming voters. */
     public IdSet voters() {
         return voters;
     }
 
-    /** The voters of the configuration that a joint one leaves; else empty. */
+    /**
+     * Returns the outgoing (old) voters of a joint configuration, or an empty set if this configuration is not joint.
+     */
     public IdSet outgoing() {
         return outgoing;
     }
 
-    /** Tells whether the leader leaves the joint configuration by itself. */
+    /** Returns true if the leader leaves this joint configuration automatically. */
     public boolean autoLeave() {
         return autoLeave;
     }
 
-    /** The members that get the log and do not count. */
+    /** Returns the learners, which replicate the log but do not count toward a quorum. */
     public IdSet learners() {
         return learners;
     }
 
-    /** The outgoing voters that become learners when the joint configuration is left. */
+    /** Returns the outgoing voters that become learners when the joint configuration is left. */
     public IdSet learnersNext() {
         return learnersNext;
     }
 
-    /** The voters of both halves. */
+    /** Returns all voters, including the outgoing voters of a joint configuration. */
     public IdSet allVoters() {
         return allVoters;
     }
@@ -87,17 +90,23 @@ public final class Configuration {
         return members;
     }
 
-    /** Tells whether decisions need two majorities. */
+    /**
+     * Returns true if this is a joint configuration, in which decisions need majorities of both the old and the new
+     * voters.
+     */
     public boolean isJoint() {
         return !outgoing.isEmpty();
     }
 
-    /** Tells whether {@code id} votes, in either half. */
+    /** Returns true if the node is a voter, including an outgoing voter of a joint configuration. */
     public boolean isVoter(long id) {
         return allVoters.contains(id);
     }
 
-    /** Tells whether {@code id} is a learner now. An outgoing voter that will be one is not. */
+    /**
+     * Returns true if the node is currently a learner. Returns false for a voter that becomes a learner only when the
+     * joint configuration is left.
+     */
     public boolean isLearner(long id) {
         return learners.contains(id);
     }
@@ -112,17 +121,26 @@ public final class Configuration {
         return voters.size() == 1 && outgoing.isEmpty();
     }
 
-    /** The highest index that the voters have acknowledged as {@link Joint#committedIndex} counts. */
+    /**
+     * Returns the highest log index that a quorum of this configuration has acknowledged; see
+     * {@link Joint#committedIndex}.
+     */
     public long committedIndex(AckedIndexes acked) {
         return Joint.committedIndex(voters, outgoing, acked);
     }
 
-    /** Returns the highest index that is committed under the group commit rule of {@link Joint}. */
+    /**
+     * Returns the highest log index that is committed under the group commit rule, which requires copies on a quorum
+     * and in two commit groups, such as data centers.
+     */
     public long committedIndex(AckedIndexes acked, Groups groups) {
         return Joint.committedIndex(voters, outgoing, acked, groups);
     }
 
-    /** Tells whether the voters are of two groups or more, in each half. */
+    /**
+     * Checks whether the voters span at least two commit groups, such as data centers. In a joint configuration, the
+     * incoming and the outgoing voters must each do so.
+     */
     public boolean spansGroups(Groups groups) {
         return Joint.spansGroups(voters, outgoing, groups);
     }
@@ -152,7 +170,10 @@ public final class Configuration {
         return Objects.hash(voters, outgoing, autoLeave, learners, learnersNext);
     }
 
-    /** As etcd prints it: {@code voters=(1 2)&&(3) learners=(4) learners_next=(3) autoleave}. */
+    /**
+     * Returns this configuration in etcd's format, such as
+     * {@code voters=(1 2)&&(3) learners=(4) learners_next=(3) autoleave}.
+     */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder();

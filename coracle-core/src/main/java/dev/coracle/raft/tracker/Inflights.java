@@ -19,10 +19,13 @@ public final class Inflights {
 
     private final long maxBytes;
 
-    /** A ring: slot {@code (start + i) % indexes.length} has the last index of the i-th append. Doubled when needed. */
+    /**
+     * A ring buffer with the last log index of each in-flight append. The i-th oldest append is at position
+     * {@code (start + i) % indexes.length}. The buffer doubles in size when it is full.
+     */
     private long[] indexes = {};
 
-    /** The payload bytes of the append in the same slot. */
+    /** The payload size in bytes of each in-flight append, at the same position as in {@link #indexes}. */
     private long[] sizes = {};
 
     private int start;
@@ -30,10 +33,10 @@ public final class Inflights {
     private long bytes;
 
     /**
-     * An empty window.
+     * Creates an empty window of in-flight appends.
      *
-     * @param maxMessages the most appends in it, at least 1
-     * @param maxBytes the payload bytes from which on it is full; 0 for no such limit
+     * @param maxMessages the maximum number of append messages in flight, at least 1
+     * @param maxBytes the total payload size at which the window is full, or 0 for no limit
      */
     public Inflights(int maxMessages, long maxBytes) {
         Check.that(maxMessages > 0, "in-flight window: maxMessages %d must be positive", maxMessages);
@@ -42,7 +45,10 @@ public final class Inflights {
         this.maxBytes = maxBytes;
     }
 
-    /** Notes an append whose last entry is at {@code index}. The window must not be full; indexes ascend. */
+    /**
+     * Records a sent append message whose last entry is at {@code index}. The window must not be full, and indexes must
+     * be added in ascending order.
+     */
     public void add(long index, long payloadBytes) {
         Check.that(!isFull(), "append %d does not fit: %d in flight, %d bytes", index, count, bytes);
         if (count == indexes.length) {
@@ -62,7 +68,7 @@ public final class Inflights {
         start = 0;
     }
 
-    /** A longer copy of a full ring, beginning at slot 0. */
+    /** Copies a full ring buffer into a larger array, with the oldest element at position 0. */
     private long[] unrolled(long[] ring, int capacity) {
         long[] longer = Arrays.copyOfRange(ring, start, start + capacity);
         System.arraycopy(ring, 0, longer, ring.length - start, start);
@@ -74,7 +80,9 @@ public final class Inflights {
         return slot >= indexes.length ? slot - indexes.length : slot;
     }
 
-    /** Forgets all appends whose last entry is at or before {@code index}. */
+    /**
+     * Removes the acknowledged appends from the window, that is, those whose last entry is at or before {@code index}.
+     */
     public void freeUpTo(long index) {
         while (count > 0 && indexes[start] <= index) {
             bytes -= sizes[start];
@@ -89,12 +97,12 @@ public final class Inflights {
         this.maxMessages = maxMessages;
     }
 
-    /** Checks whether the limit is 0, so that no append is allowed even in an empty window. */
+    /** Checks whether the maximum number of in-flight appends is 0, which blocks all appends. */
     public boolean isClosed() {
         return maxMessages == 0;
     }
 
-    /** The memory that the window holds, in bytes. */
+    /** Returns the size of this window's buffers in bytes. */
     public long bufferBytes() {
         return 2L * Long.BYTES * indexes.length;
     }
@@ -108,12 +116,12 @@ public final class Inflights {
         }
     }
 
-    /** Tells whether nothing more may be sent until something is answered. */
+    /** Returns true if the in-flight appends have reached the limit on their number or on their total size. */
     public boolean isFull() {
         return count >= maxMessages || (maxBytes != 0 && bytes >= maxBytes);
     }
 
-    /** The number of appends in flight. */
+    /** Returns the number of append messages in flight. */
     public int count() {
         return count;
     }
@@ -130,12 +138,12 @@ public final class Inflights {
         bytes = 0;
     }
 
-    /** The last index of the append at {@code position}, the oldest being 0. */
+    /** Returns the last log index of the in-flight append at the given position, where 0 is the oldest append. */
     long indexAt(int position) {
         return indexes[slot(position)];
     }
 
-    /** The number of slots that memory is held for. */
+    /** Returns the number of appends that fit into the currently allocated buffers. */
     int capacity() {
         return indexes.length;
     }

@@ -3,22 +3,23 @@ package dev.coracle.raft.tracker;
 import dev.coracle.raft.Check;
 
 /**
- * What a leader knows of one member's log, and how it may send to it.
+ * The leader's view of one member's replication progress.
  *
- * <p>A member is probed until it has accepted an append, then replicated to; a rejection or a lost message leads back
- * to probing, and a member that needs compacted entries waits in the snapshot state. The methods named {@code becomeX}
- * and the answers to appends are the only transitions.
+ * <p>The leader probes a member with one append at a time until the member accepts one, and then pipelines appends.
+ * After a rejection or a lost message, the leader returns to probing. If the member needs entries that have been
+ * compacted, the leader sends a snapshot and pauses appends. See {@link ProgressState}.
  */
 public final class Progress {
     /**
-     * The highest index at which the member's log is known to equal the leader's: {@code matchIndex} of Figure 2. Never
-     * falls, and {@code 0 <= match < next}.
+     * The highest index at which the member's log is known to match the leader's (Raft's {@code matchIndex}). It never
+     * decreases, and {@code 0 <= match < next}.
      */
     private long match;
 
     /**
-     * The index of the next entry to send: {@code nextIndex} of Figure 2. In the snapshot state it lies just behind the
-     * snapshot; while replicating, {@code (match, next)} is what is in flight.
+     * The index of the next entry to send (Raft's {@code nextIndex}). While a snapshot is being sent, this is the first
+     * index after the snapshot. During pipelined replication, the entries between {@code match} and {@code next}, both
+     * exclusive, are in flight.
      */
     private long next;
 
@@ -30,27 +31,37 @@ public final class Progress {
 
     private ProgressState state = ProgressState.PROBE;
 
-    /** The index of the snapshot under way; 0 unless in the snapshot state, or if it has failed. */
+    /**
+     * The index of the snapshot that is being sent to the member, or 0 if none is being sent or the transfer has
+     * failed.
+     */
     private long pendingSnapshot;
 
-    /** The least index of a snapshot that the member asked for; 0 if it did not, or is being sent one. */
+    /**
+     * The minimum index of the snapshot that the member has requested, or 0 if it has requested none. It is reset to 0
+     * when the leader starts sending a snapshot.
+     */
     private long requestedSnapshot;
 
-    /** The member's commit index, as far as it has told; 0 if it has not. Never falls. */
+    /** The highest commit index that the member has reported, or 0 if it has reported none. */
     private long committed;
 
-    /** Whether the member was heard of since the last check of the quorum. */
+    /** Whether the member has responded since the leader's last quorum check. */
     private boolean recentlyActive;
 
     /**
-     * Whether the next append must wait for a response. While probing, an append with entries is outstanding. While
-     * replicating, the window was full after the last append. This is a separate flag so that a heartbeat response can
-     * allow one more append despite a full window; otherwise replication would stall if all in-flight appends were
-     * lost.
+     * Whether the leader must wait for a response before it sends this member another append. The flag is set after a
+     * probe with entries has been sent, or when the window of in-flight appends becomes full.
+     *
+     * <p>A heartbeat response clears the flag even if the window is still full. Otherwise replication would stall if
+     * all in-flight appends were lost.
      */
     private boolean paused;
 
-    /** The appends with entries under way; empty unless replicating. */
+    /**
+     * The non-empty appends that the member has not yet acknowledged. They are tracked only during pipelined
+     * replication.
+     */
     private final Inflights inflights;
 
     /** Creates the progress of a member whose log is unknown, to be probed starting at {@code next}. */
@@ -60,37 +71,43 @@ public final class Progress {
         this.inflights = inflights;
     }
 
-    /** The highest index at which the member's log is known to equal the leader's; 0 if none. */
+    /** Returns the highest index at which the member's log is known to match the leader's, or 0 if none is known. */
     public long match() {
         return match;
     }
 
-    /** The index of the next entry to send. */
+    /** Returns the index of the next entry to send to the member. */
     public long next() {
         return next;
     }
 
-    /** How the leader replicates to the member. */
+    /** Returns whether the leader is probing the member, pipelining appends to it, or sending it a snapshot. */
     public ProgressState state() {
         return state;
     }
 
-    /** The index of the snapshot under way; 0 if none, or if it has failed. */
+    /**
+     * Returns the index of the snapshot that is being sent to the member, or 0 if none is being sent or the transfer
+     * has failed.
+     */
     public long pendingSnapshot() {
         return pendingSnapshot;
     }
 
-    /** The highest commit index in flight to the member. */
+    /** Returns the highest commit index that has been sent to the member. */
     public long sentCommit() {
         return sentCommit;
     }
 
-    /** The least index of a snapshot that the member asked for; 0 if it did not, or is being sent one. */
+    /**
+     * Returns the minimum index of the snapshot that the member has requested, or 0 if it has requested none or a
+     * snapshot is already being sent.
+     */
     public long requestedSnapshot() {
         return requestedSnapshot;
     }
 
-    /** The member's commit index, as far as it has told; 0 if it has not. */
+    /** Returns the highest commit index that the member has reported, or 0 if it has reported none. */
     public long committed() {
         return committed;
     }
@@ -100,17 +117,17 @@ public final class Progress {
         committed = Math.max(committed, index);
     }
 
-    /** Tells whether the member was heard of since {@link #setRecentlyActive} was last told otherwise. */
+    /** Returns true if the member has responded since the leader's last quorum check. */
     public boolean recentlyActive() {
         return recentlyActive;
     }
 
-    /** The appends under way. */
+    /** Returns the window of appends that the member has not yet acknowledged. */
     public Inflights inflights() {
         return inflights;
     }
 
-    /** Tells whether nothing may be sent to the member now. */
+    /** Returns true if the leader must not send appends to the member at the moment. */
     public boolean isPaused() {
         return switch (state) {
             case PROBE, REPLICATE -> paused;
@@ -118,7 +135,10 @@ public final class Progress {
         };
     }
 
-    /** Sets or lifts the pause of appends that {@link #isPaused} shows outside the snapshot state. */
+    /**
+     * Pauses or resumes appends to the member. While a snapshot is being sent, appends stay paused regardless of this
+     * flag.
+     */
     public void setPaused(boolean paused) {
         this.paused = paused;
     }
@@ -130,7 +150,7 @@ public final class Progress {
 
     /** Switches to probing, starting after the match index or after a snapshot that was being sent. */
     public void becomeProbe() {
-        // Only in the snapshot state is there a pending snapshot, and only if it was not reported as failed.
+        // pendingSnapshot is 0 unless a snapshot was sent successfully or is still being sent.
         next = Math.max(match, pendingSnapshot) + 1;
         enter(ProgressState.PROBE);
         lowerSentCommit();
@@ -161,7 +181,10 @@ public final class Progress {
         return !inflights.isClosed() && (state != ProgressState.REPLICATE || !inflights.isFull());
     }
 
-    /** Waits for the member to take the snapshot that covers everything up to {@code index}. */
+    /**
+     * Switches to the snapshot state, in which the leader waits for the member to install the snapshot with the given
+     * index.
+     */
     public void becomeSnapshot(long index) {
         enter(ProgressState.SNAPSHOT);
         pendingSnapshot = index;
@@ -186,8 +209,8 @@ public final class Progress {
     }
 
     /**
-     * Notes an append of {@code count} entries, possibly none, from {@link #next} on. Not allowed in the snapshot
-     * state.
+     * Records that an append with {@code count} entries, starting at {@link #next}, was sent. The count may be 0. This
+     * must not be called while a snapshot is being sent.
      */
     public void sentEntries(int count, long payloadBytes) {
         switch (state) {
@@ -204,14 +227,14 @@ public final class Progress {
         }
     }
 
-    /** Notes that a message with this commit index was sent. */
+    /** Records that the given commit index was sent to the member. */
     public void sentCommit(long commit) {
         sentCommit = commit;
     }
 
     /**
-     * Checks whether sending an append would let the member commit more. A member cannot commit beyond the entries sent
-     * to it, so a commit index that already covers them is enough.
+     * Checks whether sending the given commit index could advance the member's commit index. It cannot if the member
+     * has already been sent that commit index, or one that covers all entries sent to it so far.
      */
     public boolean canBumpCommit(long commit) {
         return commit > sentCommit && sentCommit < next - 1;

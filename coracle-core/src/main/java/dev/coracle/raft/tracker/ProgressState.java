@@ -1,12 +1,20 @@
 package dev.coracle.raft.tracker;
 
-/** How a leader replicates to a member. */
+/** The mode in which a leader replicates its log to one member. */
 public enum ProgressState {
-    /** Where the member's log agrees is not known: one append at a time, until one is accepted. */
+    /**
+     * The leader does not know where the member's log matches its own, so it sends one append at a time until one is
+     * accepted.
+     */
     PROBE("StateProbe"),
-    /** The logs agree: appends are sent without waiting for the answers, up to the limits of the in-flight window. */
+    /**
+     * The member's log matches the leader's, so the leader pipelines appends without waiting for responses, up to the
+     * in-flight limits.
+     */
     REPLICATE("StateReplicate"),
-    /** The entries that the member needs are compacted: a snapshot is under way, and nothing else is sent. */
+    /**
+     * The member needs entries that have been compacted, so the leader is sending it a snapshot and has paused appends.
+     */
     SNAPSHOT("StateSnapshot");
 
     private final String etcdName;

@@ -6,14 +6,14 @@ import dev.coracle.raft.quorum.IdSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A leader's {@link Progress} of each member, ascending by id. Looking up allocates nothing. */
+/** Holds a leader's replication {@link Progress} for each member, sorted by member ID. Lookups do not allocate. */
 public final class ProgressTracker implements AckedIndexes {
     private final int maxInflightMessages;
     private final long maxInflightBytes;
 
     private IdSet ids = IdSet.EMPTY;
 
-    /** The progress of the id at the same position in {@link #ids}. */
+    /** The progress of each member, in the same order as {@link #ids}. */
     private Progress[] progress = {};
 
     /** Creates a tracker without members, with the given limits for each member's {@link Inflights}. */
@@ -22,7 +22,7 @@ public final class ProgressTracker implements AckedIndexes {
         this.maxInflightBytes = maxInflightBytes;
     }
 
-    /** The progress of {@code id}, or {@code null} if it is not a member. */
+    /** Returns the replication progress of the given node, or {@code null} if it is not a member. */
     public @Nullable Progress get(long id) {
         int position = ids.positionOf(id);
         return position < 0 ? null : progress[position];
@@ -35,22 +35,22 @@ public final class ProgressTracker implements AckedIndexes {
         return known == null ? 0 : known.match();
     }
 
-    /** The number of members. */
+    /** Returns the number of members. */
     public int size() {
         return progress.length;
     }
 
-    /** The id at {@code position}, counted from 0 in ascending order. */
+    /** Returns the member ID at the given zero-based position in ascending order. */
     public long idAt(int position) {
         return ids.at(position);
     }
 
-    /** The progress of the member at {@code position}. */
+    /** Returns the progress of the member at the given zero-based position in ascending order of ID. */
     public Progress at(int position) {
         return progress[position];
     }
 
-    /** The memory that all in-flight windows hold, in bytes. */
+    /** Returns the total size in bytes of the buffers that track all members' in-flight appends. */
     public long inflightBufferBytes() {
         long bytes = 0;
         for (Progress each : progress) {
@@ -66,7 +66,10 @@ public final class ProgressTracker implements AckedIndexes {
         }
     }
 
-    /** Adds a member of whose log nothing is known, to be probed from {@code next}. It must not be there yet. */
+    /**
+     * Starts tracking a new member, whose log will be probed starting at index {@code next}. The member must not
+     * already be tracked.
+     */
     public void add(long id, long next, boolean recentlyActive) {
         Check.that(!ids.contains(id), "member %x is there already", id);
         Progress added = new Progress(next, new Inflights(maxInflightMessages, maxInflightBytes));
@@ -81,7 +84,7 @@ public final class ProgressTracker implements AckedIndexes {
         progress = longer;
     }
 
-    /** Forgets a member, which must be there. */
+    /** Stops tracking a member, which must currently be tracked. */
     public void remove(long id) {
         int position = ids.positionOf(id);
         Check.that(position >= 0, "member %x is not there", id);
@@ -108,7 +111,10 @@ public final class ProgressTracker implements AckedIndexes {
         }
     }
 
-    /** One line for each member, as etcd prints them; {@code configuration} knows the learners. */
+    /**
+     * Formats the progress of each member on its own line, in etcd's format. {@code configuration} is used to label the
+     * learners.
+     */
     public String describe(Configuration configuration) {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < progress.length; i++) {
