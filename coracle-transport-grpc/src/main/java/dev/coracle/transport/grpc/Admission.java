@@ -33,9 +33,9 @@ public interface Admission {
     }
 
     /**
-     * Decides whether to accept a handshake or request, based on the cluster kind that it states. This method is called
-     * before the other checks. A refused caller gets a {@link CallException} that
-     * {@linkplain CallException#isOtherCluster reports a different cluster}.
+     * Decides whether to accept a handshake or request, based on the kind of cluster that the sender expects, such as a
+     * store or an application. This method is called before the other methods of this interface. A refused caller gets
+     * a {@link CallException} that {@linkplain CallException#isOtherCluster reports a different cluster}.
      *
      * @param clusterKind the sender's cluster kind, or an empty string if it sent none
      */
@@ -71,9 +71,11 @@ public interface Admission {
     }
 
     /**
-     * Decides whether to accept an incoming request, or a message for raftify's service, based on the caller alone.
+     * Decides whether to accept an incoming request, based only on who the caller is. This method is also called for
+     * Raft messages that arrive through the gRPC service of raftify, a Rust Raft framework with which Coracle
+     * interoperates.
      *
-     * @param from the node ID that the caller claims, or 0 if it claims none
+     * @param from the node ID that the caller sent, or 0 if it sent none
      */
     default Verdict admitCall(long from, Connection connection) {
         return Verdict.ACCEPTED;

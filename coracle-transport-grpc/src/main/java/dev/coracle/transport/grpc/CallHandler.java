@@ -18,12 +18,13 @@ public interface CallHandler {
         void answer(byte[] response);
 
         /**
-         * Sends the response to a read-only request. If too many responses are pending, the transport may discard this
-         * one, and then either passes the request to the handler again later or refuses it as
-         * {@link CallException.Kind#OVERLOADED}. A response larger than
-         * {@link GrpcTransportConfig.Builder#maxAnswerBytes} becomes a refusal.
+         * Sends the response to a read-only request, and allows the transport to discard the response if too many
+         * responses are waiting to be written. In that case the transport either passes the request to the handler
+         * again later, or refuses the request as {@link CallException.Kind#OVERLOADED}.
          *
-         * @param patience how much longer the caller will wait
+         * <p>If the response is larger than {@link GrpcTransportConfig.Builder#maxAnswerBytes}, the request is refused.
+         *
+         * @param patience how much longer the caller will wait for the response
          */
         default void answerOrRepeat(byte[] response, Duration patience) {
             answer(response);
@@ -66,8 +67,9 @@ public interface CallHandler {
     }
 
     /**
-     * Returns the minimum total size of in-flight requests, in bytes, that the transport must allow. By default, all
-     * transports in a process share an eighth of the heap.
+     * Returns the minimum memory, in bytes, that the transport must allow for incoming requests that are in progress.
+     * If this is more than the default limit, which is an eighth of the heap shared by all transports in the process,
+     * the transport gets a separate limit of this size. The default implementation returns 0.
      */
     default long reservedRequestBytes() {
         return 0;

@@ -27,7 +27,10 @@ public final class GrpcClient implements AutoCloseable {
     private final long from;
     private final long clusterId;
 
-    /** This client's share of the host's request quota, or null if it is not the client of a hosted group. */
+    /**
+     * Limits how many of the host's in-flight requests may come from this client. Null unless this client belongs to
+     * one of a host's Raft groups.
+     */
     private final @Nullable RequestShare share;
 
     private final Runnable onClose;
@@ -122,9 +125,10 @@ public final class GrpcClient implements AutoCloseable {
     }
 
     /**
-     * Sends a request like {@link #call(long, String, int, byte[], Duration)}, but may batch it with others. Use this
-     * for frequent requests that usually complete quickly. While two batches (bundles) are awaiting a response, the
-     * request waits for up to 20 ms and is sent in the next batch.
+     * Sends a request like {@link #call(long, String, int, byte[], Duration)}, but may combine it with other requests
+     * into one batch, called a bundle. Use this method for frequent requests that usually complete quickly. If two
+     * bundles are already awaiting a response, the request may be delayed by up to 20 ms and is then sent in the next
+     * bundle.
      */
     public CompletableFuture<byte[]> callInBundle(
             long clusterId, String address, int kind, byte[] request, Duration timeout) {

@@ -75,8 +75,8 @@ public final class GrpcTransport implements Transport {
     private static final long CLOSE_MILLIS = 400;
 
     /**
-     * The number of snapshot threads: one per transfer at the default limit, so that verifying a large snapshot does
-     * not stall the other transfers.
+     * The number of threads for snapshot transfers. It equals the default limit on concurrent transfers, so that
+     * verifying one large snapshot does not stall the other transfers.
      */
     private static final int SNAPSHOT_THREADS = 4;
 
@@ -171,10 +171,11 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Sets the start history that this node sends to its peers, so that they can detect a copied data directory. By
-     * default, none is sent. May be called from any thread.
+     * Sets the IDs of this node's recent startups, which this node sends in its handshakes. Peers compare these IDs
+     * with those that they saw before, to detect that the node's data directory was copied. By default, no IDs are
+     * sent. May be called from any thread.
      *
-     * @param starts a random ID for each start with this data directory, with the current start last
+     * @param starts one random ID for each time that a process started with this data directory, oldest first
      */
     public void tellStarts(List<Long> starts) {
         identity.tellStarts(List.copyOf(starts));
@@ -210,13 +211,13 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Adds a group to a host's transport, and returns the group's own view of the transport. May be called from any
-     * thread.
+     * Adds a Raft group to the transport of a multi-group host, and returns the transport that the group's node should
+     * use. May be called from any thread.
      *
      * @param group the group's ID, which is the same on all hosts
-     * @param memberId the ID of the group's local member, whose lower half is this host's ID
-     * @param clusterId the group's own cluster ID, by which incoming requests are routed to {@code callHandler}
-     * @param snapshots the store for the group's snapshots, which is accessed with group ID 0
+     * @param memberId the ID of the group's local member, whose lower 32 bits must be this host's ID
+     * @param clusterId the group's own cluster ID; incoming requests with this ID are routed to {@code callHandler}
+     * @param snapshots the store for the group's snapshots; the transport always passes group ID 0 to this store
      * @throws IllegalArgumentException if the group ID or cluster ID is in use, or the member belongs to another host
      * @throws UnsupportedOperationException if this node is not a host
      */
@@ -407,9 +408,12 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * The transport of one group that is attached to a host's transport. The group's node uses group ID 0 with it.
-     * Messages are routed to the host whose ID is the lower half of the receiver's member ID, so peers are set and
-     * removed only on the host's transport. Incoming messages that the node cannot accept immediately are dropped.
+     * The transport of one Raft group on a multi-group host. It shares the connections of the host's transport, and the
+     * group's node always passes group ID 0 to it.
+     *
+     * <p>A message is routed to the host whose ID equals the lower 32 bits of the receiver's member ID. Peer addresses
+     * are therefore set only on the host's transport. An incoming message is dropped if the group's node cannot accept
+     * it immediately.
      */
     public final class Group implements Transport {
         private final LocalGroup local;
@@ -421,8 +425,8 @@ public final class GrpcTransport implements Transport {
         }
 
         /**
-         * Returns a client that sends requests over the host's connections, with this member's ID and by default to its
-         * own group.
+         * Returns a client that sends requests over the host's connections. The requests carry the ID of this group's
+         * local member, and are addressed to this group unless the caller specifies another cluster ID.
          */
         public GrpcClient client() {
             return groupClient;

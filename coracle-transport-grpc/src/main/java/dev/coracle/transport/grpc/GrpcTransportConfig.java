@@ -220,8 +220,8 @@ public final class GrpcTransportConfig implements Cloneable {
 
         /**
          * Sets the total bandwidth limit for snapshots in bytes per second, which applies separately to sending and to
-         * receiving. Must be between {@link #chunkBytes} and 1 TiB, or 0 for no limit. The default is 100 MiB, which
-         * leaves bandwidth for other messages on a gigabit link.
+         * receiving. Must be between {@link #chunkBytes} and 1 TiB, or 0 for no limit. The default is 100 MiB per
+         * second, which leaves bandwidth for other messages on a gigabit link.
          */
         public Builder snapshotBytesPerSecond(long value) {
             require(
@@ -268,9 +268,11 @@ public final class GrpcTransportConfig implements Cloneable {
         }
 
         /**
-         * Sets the maximum number of incoming connections. Must be at least 48. The default is one per 128 KiB of heap.
-         * The limit is lowered if the process's ports would otherwise use more than about half of its free file
-         * descriptors. Clients may use two thirds of the limit; requests from further clients are refused as
+         * Sets the maximum number of incoming connections. Must be at least 48. The default is one connection per 128
+         * KiB of heap. The transport lowers the limit if the connections of all ports in this process could otherwise
+         * use more than about half of the free file descriptors.
+         *
+         * <p>Clients may use two thirds of the connections. Requests from additional clients are refused as
          * {@link CallException.Kind#OVERLOADED}.
          */
         public Builder maxIncomingConnections(int value) {
@@ -284,10 +286,12 @@ public final class GrpcTransportConfig implements Cloneable {
         }
 
         /**
-         * Sets the maximum total size of the responses larger than 16 KiB that may be waiting to be written to clients,
-         * in bytes. Must be positive. Smaller responses get an additional quarter of this amount, and responses to
-         * members have separate limits of the same sizes. By default, all transports in a process share an eighth of
-         * the heap.
+         * Sets the memory limit, in bytes, for responses that are waiting to be written to the network. Must be
+         * positive. By default, all transports in a process share a limit of an eighth of the heap.
+         *
+         * <p>The limit applies to responses larger than 16 KiB. Smaller responses have a separate limit, which is a
+         * quarter of this value. Both limits apply once to responses for clients, and once to responses for cluster
+         * members.
          */
         public Builder maxAnswerBytes(long value) {
             require(value > 0, "maxAnswerBytes", value, "must be more than 0");
@@ -302,9 +306,9 @@ public final class GrpcTransportConfig implements Cloneable {
         }
 
         /**
-         * Sets the number of additional threads for incoming gRPC connections, so that a flood of gRPC calls does not
-         * delay the messages and requests on plain framed connections. The default is 0, in which case the
-         * {@linkplain #ioThreads I/O threads} serve both.
+         * Sets the number of additional threads that serve only incoming gRPC connections. With such threads, a flood
+         * of gRPC calls does not delay the connections on which Coracle nodes use their own protocol instead of gRPC.
+         * The default is 0, in which case the {@linkplain #ioThreads I/O threads} serve all connections.
          */
         public Builder grpcThreads(int value) {
             require(value >= 0, "grpcThreads", value, "must not be negative");

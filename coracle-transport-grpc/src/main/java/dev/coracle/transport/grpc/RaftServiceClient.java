@@ -38,8 +38,8 @@ public final class RaftServiceClient {
     }
 
     /**
-     * Requests a membership change, and returns a future for the response. Check the response's error field first,
-     * because raftify's result type always indicates success.
+     * Requests a membership change, and returns a future for the response. To detect a failure, check the response's
+     * error field, because raftify reports success in the result type field even if the change failed.
      */
     public CompletableFuture<ChangeConfigResponse> changeConfig(ChangeConfigArgs args, Duration timeout) {
         return call(RaftServiceMethods.CHANGE_CONFIG, args, timeout);

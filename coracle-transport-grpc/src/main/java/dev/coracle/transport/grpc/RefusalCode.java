@@ -20,7 +20,10 @@ public enum RefusalCode {
     IDENTITY,
     /** The cluster uses a different wire protocol (dialect). */
     DIALECT,
-    /** The caller's data directory is an outdated copy, or a copy of it has been run in the meantime. */
+    /**
+     * The caller runs on an outdated copy of its data directory: another process has been started with the same node ID
+     * since the copy was made.
+     */
     COPY,
     /** Another process is running with the caller's ID and a copy of its data directory. */
     RUNS_ELSEWHERE

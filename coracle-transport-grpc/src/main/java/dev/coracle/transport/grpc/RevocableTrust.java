@@ -3,12 +3,13 @@ package dev.coracle.transport.grpc;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * A trust manager whose certificate authorities can be removed at run time. TLS consults a trust manager only during a
- * full handshake. If the first trust manager in a transport's credentials implements this interface, the transport also
- * rechecks open connections and resumed sessions after each removal, and closes those that are no longer trusted.
+ * A trust manager whose certificate authorities can be removed at run time. TLS normally checks certificates only
+ * during a full handshake, so a removal would not affect existing connections. If the first trust manager in a
+ * transport's credentials implements this interface, the transport also rechecks open connections and resumed sessions
+ * after each removal, and closes those that are no longer trusted.
  *
- * <p>When {@link #withdrawals} or {@link #signerChanges} changes, the transport moves its traffic to new outgoing
- * connections. Requests on an outgoing connection that is no longer trusted get five seconds to finish.
+ * <p>When the value of {@link #withdrawals} or {@link #signerChanges} changes, the transport moves its traffic to new
+ * outgoing connections. Requests on an outgoing connection that is no longer trusted get five seconds to finish.
  */
 public interface RevocableTrust extends X509TrustManager {
     /**

@@ -14,20 +14,20 @@ public interface TransportListener {
     default void connected(long peer, long incarnation) {}
 
     /**
-     * Called when the connection to a peer was lost, or the first attempt to connect failed. The transport keeps
-     * retrying without further calls, until it reports {@link #connected}.
+     * Called when the connection to a peer was lost, or the first attempt to connect failed. The transport keeps trying
+     * to reconnect, but does not call this method again until it has reported {@link #connected}.
      */
     default void disconnected(long peer) {}
 
     /**
-     * Called when a node of a different cluster connects, expecting one of its own members with this node's ID. Called
-     * for every attempt.
+     * Called when a node of a different cluster connects because it mistakes this node for one of its own members,
+     * which has the same node ID as this node. Called for every connection attempt.
      */
     default void mistaken(Handshake handshake) {}
 
     /**
-     * Called when a node of a different cluster connects, expecting one of its own members with another ID at this
-     * address. Compare {@link #mistaken}.
+     * Called when a node of a different cluster connects because it expects one of its own members at this address, and
+     * that member's ID differs from this node's ID. If the IDs are equal, {@link #mistaken} is called instead.
      */
     default void misaddressed(Handshake handshake) {}
 

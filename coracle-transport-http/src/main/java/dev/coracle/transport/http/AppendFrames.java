@@ -90,8 +90,8 @@ final class AppendFrames {
 
     static final class Decoder extends FrameDecoder {
         /**
-         * The maximum number of entries in a frame. It is limited because an empty entry needs five times as much
-         * memory as bytes on the wire.
+         * The maximum number of log entries in a frame. The limit on a frame's size is not sufficient, because an empty
+         * entry takes five times as many bytes in memory as on the wire.
          */
         private static final long MOST_ENTRIES = 1 << 20;
 

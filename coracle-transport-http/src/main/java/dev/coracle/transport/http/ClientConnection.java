@@ -139,7 +139,8 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
         try {
             CertificateHosts.verify(handler.engine().getSession(), address.host());
         } catch (SSLHandshakeException e) {
-            // Closes the socket below the TLS handler, which would first send the request that waits in it.
+            // Close the socket directly. Closing through the TLS handler would first send the request that the handler
+            // has buffered.
             ignore(tls.close());
             end(reason(e));
         }

@@ -15,8 +15,8 @@ final class CloseOnFailedWrite extends ChannelOutboundHandlerAdapter {
     private CloseOnFailedWrite() {}
 
     /**
-     * Installs this handler at both ends of a complete pipeline, to catch failures of an encoder and of each buffer
-     * that it writes.
+     * Installs one instance of this handler at each end of a channel's pipeline, which must already contain all other
+     * handlers. The two instances detect both an encoder's failure and a failed write of one of the encoder's buffers.
      */
     static void guard(Channel channel) {
         channel.pipeline().addFirst(new CloseOnFailedWrite()).addLast(new CloseOnFailedWrite());

@@ -4,9 +4,9 @@ import dev.coracle.codec.CodecException;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Handles the body of one incoming request. After each part of the body, it must eventually either ask its
- * {@link ServerConnection} for more or respond. After the last part, it must respond. All methods run on the event
- * loop.
+ * Handles the body of one incoming HTTP request. After each part of the body, the handler must eventually either
+ * request the next part from its {@link ServerConnection} or send a response. After the last part, it must send a
+ * response. All methods run on the event loop.
  */
 interface Exchange {
     /**

@@ -11,8 +11,9 @@ import java.util.List;
  * Decodes the bytes of one stream into messages, regardless of how the network split them. Each connection needs a new
  * decoder, and a decoder must not be used after an exception.
  *
- * <p>A frame is a sequence of pieces, each of whose length is known before it starts. Lengths are checked against the
- * limit before allocating, and memory grows with the bytes received rather than with the announced length.
+ * <p>A frame is decoded in pieces, such as a length field or a message body, and the length of each piece is known in
+ * advance. To protect against a bad length field, lengths are checked against the frame size limit, and buffers grow
+ * only as the bytes actually arrive.
  */
 abstract class FrameDecoder {
     /** The value that {@link #take} returns to stop decoding. */
@@ -25,7 +26,7 @@ abstract class FrameDecoder {
     final int maxFrameBytes;
     private int pieceBytes;
 
-    /** Buffers a piece that has arrived only partially. */
+    /** The bytes received so far of an incomplete piece of a frame, such as a length field or a message body. */
     private byte[] begun = NOTHING;
 
     private int begunBytes;
@@ -85,7 +86,10 @@ abstract class FrameDecoder {
         }
     }
 
-    /** Processes a complete piece of a frame, and returns the length of the next piece, or {@link #STOP}. */
+    /**
+     * Processes one complete piece of a frame, such as a length field or a message body. Returns the length of the next
+     * piece, or {@link #STOP} to stop decoding.
+     */
     abstract int take(ByteBuffer piece, List<Message> out) throws CodecException;
 
     /** Reads the length of a message or an entry. */

@@ -116,7 +116,10 @@ final class HttpServer {
         CloseOnFailedWrite.guard(accepted);
     }
 
-    /** Warns once for each reason, because peers retry constantly. */
+    /**
+     * Logs a warning about a failed TLS handshake. Each distinct reason is logged only once, because peers retry
+     * constantly.
+     */
     void logTlsFailure(Channel caller, SSLException failure) {
         String reason = failure instanceof NotSslRecordException
                 ? "it does not use TLS"
@@ -244,7 +247,8 @@ final class HttpServer {
             connection.refuse(HttpResponseStatus.SERVICE_UNAVAILABLE, "the node is starting");
             return null;
         }
-        // Admit the connection now, so that a long POST is not evicted before its message can be checked.
+        // Mark the connection as admitted now. Otherwise the connection limit could evict it during a long POST, before
+        // its message has arrived and been validated.
         connection.place.admitClient(true);
         Sender sender = new Sender(context, peers, headers, connection);
         return snapshot

@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The values of an {@code HttpTransportConfig}, whose builder documents them. Not modified once built. */
 final class HttpSettings extends TransportSettings {
-    /** An upper bound for the size of a message without its single entry. */
+    /** An upper bound, in bytes, for the encoding overhead of a Raft message in addition to one log entry. */
     static final int OVERHEAD_BYTES = 1024;
 
     List<String> advertisedUrls = List.of();
 
-    @SuppressWarnings("NullAway.Init") // build() refuses null.
+    @SuppressWarnings("NullAway.Init") // Never null once built, because build() rejects null.
     InstantSource clock;
 
     @Nullable

@@ -81,8 +81,8 @@ public final class HttpTransport implements Transport {
     }
 
     /**
-     * Returns true if both streams to the peer are open, so that no message has to be sent by POST. May be called from
-     * any thread.
+     * Returns true if both outgoing streams to the peer are open: one for append messages, and one for all other
+     * messages. No message then has to be sent as a separate POST request. May be called from any thread.
      */
     public boolean isStreaming(long peer) {
         Link link = peers.link(peer);
@@ -101,8 +101,8 @@ public final class HttpTransport implements Transport {
     }
 
     /**
-     * Returns false, because raftexample silently ignores {@code ConfChangeV2}, and etcd's members propose only the
-     * older format.
+     * Returns false, because peers of this transport cannot be relied on to apply {@code ConfChangeV2} entries. etcd's
+     * raftexample silently ignores them, and etcd itself proposes only the older {@code ConfChange} format.
      */
     @Override
     public boolean takesNewerChanges() {

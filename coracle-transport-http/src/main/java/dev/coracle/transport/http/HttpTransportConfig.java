@@ -117,9 +117,9 @@ public final class HttpTransportConfig implements Cloneable {
         }
 
         /**
-         * Sets whether a snapshot's data is embedded in its message, as raftexample requires. The default is true. If
-         * false, the data is streamed after the message, as between etcd members, and neither side holds it in memory.
-         * Both forms are always accepted from peers.
+         * Sets whether an outgoing snapshot's data is embedded in its Raft message, as etcd's raftexample requires. The
+         * default is true. If false, the data is streamed after the message, as etcd servers do, and neither side holds
+         * it in memory. Incoming snapshots are accepted in both forms, regardless of this setting.
          */
         public Builder snapshotsInMessages(boolean value) {
             settings.snapshotsInMessages = value;
@@ -127,9 +127,9 @@ public final class HttpTransportConfig implements Cloneable {
         }
 
         /**
-         * Sets whether a removed node is told that it was permanently removed, as etcd does. A raftexample node exits
-         * when it is told that. By default, a removed node gets the same response as an unknown node, as in
-         * raftexample.
+         * Sets whether this node tells a removed node that it has been permanently removed from the cluster, as etcd
+         * does. A node of etcd's raftexample exits when it gets that response. The default is false, in which case a
+         * removed node gets the same response as an unknown node.
          */
         public Builder tellRemoved(boolean value) {
             settings.tellRemoved = value;
@@ -148,8 +148,8 @@ public final class HttpTransportConfig implements Cloneable {
 
         /**
          * Sets the maximum size of a received message with an embedded snapshot, in bytes. Must be positive. The
-         * default is 256 MiB. Such a message is held in memory, and only one that exceeds {@link #maxFrameBytes} is
-         * accepted at a time.
+         * default is 256 MiB. Because such a message is held in memory, the transport receives only one message larger
+         * than {@link #maxFrameBytes} at a time.
          */
         public Builder maxSnapshotMessageBytes(int value) {
             settings.maxSnapshotMessageBytes = positive(value, "maxSnapshotMessageBytes");

@@ -105,7 +105,9 @@ final class Link {
         return true;
     }
 
-    /** Releases the backlog capacity of a message that has left its queue. */
+    /**
+     * Stops counting a message toward the limits of the peer's send queue, after the message has been sent or dropped.
+     */
     void release(Queued queued) {
         backlog.release(queued.sizeBytes());
     }
@@ -211,8 +213,8 @@ final class Link {
     }
 
     /**
-     * Checks whether the peer is a member, whose stream requests are served. Unknown nodes only receive replies by
-     * POST.
+     * Checks whether the peer is a cluster member. Only members may open streams; messages to any other node are sent
+     * by POST.
      */
     boolean isMember() {
         return member && !closed;
@@ -281,7 +283,7 @@ final class Link {
         return active;
     }
 
-    /** Returns true if both outgoing streams are open. */
+    /** Returns true if both outgoing streams are open: one for append messages, and one for all other messages. */
     boolean isStreaming() {
         return appendWriter.isAttached() && messageWriter.isAttached();
     }

@@ -68,8 +68,9 @@ final class MessagePost implements Exchange {
     }
 
     /**
-     * Checks that an oversized message is a snapshot, and reserves the single slot for it. Every etcd version encodes
-     * the message type first.
+     * Checks whether a message that exceeds the frame size may be received. It must be a snapshot, and no other such
+     * message may be in progress. The message type is read from the first two bytes, where every etcd version encodes
+     * it.
      */
     private boolean mayBeLong(long total) {
         if (body[0] != TYPE_TAG || body[1] != MessageType.INSTALL_SNAPSHOT.ordinal()) {

@@ -57,8 +57,8 @@ final class Prober {
 
     private final class Probe extends ClientConnection {
         /**
-         * The timer for the next probe, which also ends this one. Its remaining delay serves as a clock for measuring
-         * the round trip.
+         * The timer that starts the next probe and ends this one. The round-trip time is measured as the decrease in
+         * this timer's remaining delay.
          */
         private final ScheduledFuture<?> nextProbe;
 

@@ -25,10 +25,7 @@ final class Protocol {
     static final String UNKNOWN_SENDER = "error sender not found";
     static final String REMOVED_MEMBER = "removed member";
 
-    /**
-     * The etcd version that this node claims, which is the newest that every Go node accepts, and below it the oldest
-     * version that this node accepts.
-     */
+    /** The etcd version that this node reports to its peers. It is the newest version that every Go node accepts. */
     static final String VERSION = "3.5.0";
 
     static final String LEAST_VERSION = "3.0.0";

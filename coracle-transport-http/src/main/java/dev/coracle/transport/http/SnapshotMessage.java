@@ -11,8 +11,8 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * The encoded bytes before and after the data in a message with an embedded snapshot. They let the data be streamed as
- * it is read.
+ * An encoded Raft message with an embedded snapshot, split into the bytes before and after the snapshot's data. The
+ * split allows the data to be streamed from disk between the two parts.
  */
 record SnapshotMessage(byte[] before, byte[] after) {
     private static final int SNAPSHOT_TAG = 9 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
@@ -35,7 +35,8 @@ record SnapshotMessage(byte[] before, byte[] after) {
     static SnapshotMessage of(Codec<Message> codec, Message.InstallSnapshot message, int dataBytes) {
         byte[] encoded = codec.encode(message);
         if (dataBytes == 0) {
-            // Send nothing before the end of the data has been read, because damage is detected only there.
+            // The snapshot has no data, so put the whole message into "after". Nothing is then sent until the snapshot
+            // has been read to its end, which is where corruption is detected.
             return new SnapshotMessage(new byte[0], encoded);
         }
         try {

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads one of the two streams on which a peer's messages arrive, and requests it again whenever it is lost. While the
- * node's queue is full, reading pauses and TCP slows the sender down, so no message is dropped while the connection
- * lasts.
+ * Reads one of the two streams on which a peer's messages arrive (one for appends, one for all other messages), and
+ * reopens the stream whenever it is lost. While the local node's queue is full, reading pauses and TCP slows the sender
+ * down, so no message is dropped while the connection lasts.
  */
 final class StreamReader {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes one of the two streams on which messages go to a peer, while the peer has it open. Queued messages are sent as
- * one batch when the connection is writable, and are dropped if the connection is lost.
+ * Writes one of the two streams on which messages go to a peer (one for appends, one for all other messages). The peer
+ * opens the stream with an HTTP request. Queued messages are sent as one batch when the connection is writable, and are
+ * dropped if the connection is lost.
  */
 final class StreamWriter {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
@@ -107,8 +108,8 @@ final class StreamWriter {
 
     private ByteBuf nextBatch(Attached attached) {
         Queued first = queue.remove();
-        // Allocate a little extra for framing. The buffer may still grow for an append, whose entries have longer
-        // length fields here.
+        // Allocate a little extra for framing. The buffer may still have to grow, because the append stream uses longer
+        // length fields for entries than protobuf does.
         ByteBuf batch = attached.channel.alloc().buffer(first.sizeBytes() + LEAST_BUFFER_BYTES);
         Queued next = first;
         do {

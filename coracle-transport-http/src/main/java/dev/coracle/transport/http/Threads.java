@@ -9,8 +9,8 @@ final class Threads {
     private Threads() {}
 
     /**
-     * Creates NIO event loops. Netty 4.2 deprecates their class, but Netty 4.1, which many applications use, lacks the
-     * replacement. Only this method refers to the class.
+     * Creates a group of NIO event loops. This method uses {@code NioEventLoopGroup}, which Netty 4.2 deprecates,
+     * because many applications use Netty 4.1, which lacks the replacement.
      */
     @SuppressWarnings("deprecation")
     static EventLoopGroup eventLoops(String name, int threads) {

@@ -34,7 +34,10 @@ final class TransportContext {
     final ConnectionLimit connections;
     final Replies replies;
 
-    /** Whether a message larger than a frame is being received. Used only by the event loop. */
+    /**
+     * Whether a snapshot message that exceeds the maximum frame size is being received. Only one is allowed at a time.
+     * Used only by the event loop.
+     */
     boolean longMessage;
 
     private int incomingSnapshots;
@@ -94,7 +97,10 @@ final class TransportContext {
         }
     }
 
-    /** Reserves a slot for an incoming snapshot, and returns false if none is free. Called on the event loop. */
+    /**
+     * Counts a new incoming snapshot transfer, or returns false if the maximum number of transfers is already running.
+     * Called on the event loop.
+     */
     boolean beginSnapshot() {
         if (incomingSnapshots == config.maxIncomingSnapshots) {
             return false;
@@ -103,7 +109,7 @@ final class TransportContext {
         return true;
     }
 
-    /** Releases the slot of an incoming snapshot. Called on the event loop. */
+    /** Stops counting an incoming snapshot transfer that has ended. Called on the event loop. */
     void endSnapshot() {
         incomingSnapshots--;
     }

@@ -44,7 +44,8 @@ public final class Backend {
     /**
      * Creates a backend for a store.
      *
-     * @param readers runs the reads that take too long for an event loop; the limit on calls bounds its queue
+     * @param readers runs the reads that take too long for an event loop; its queue may be unbounded, because the
+     *     number of concurrent calls is limited
      * @throws IllegalArgumentException if the store has no member in this process
      * @throws IllegalStateException if the store is on a host whose replica is not running
      */
@@ -149,16 +150,16 @@ public final class Backend {
     }
 
     /**
-     * Proposes a command in a client session, so that it is retried across leader changes and applied once. The
-     * command's result should be small.
+     * Proposes a command in a client session, so that it is retried across leader changes and applied only once. Use
+     * this method only for commands with small results.
      */
     public CompletableFuture<Reply> once(Request.Command command) {
         return requests.once(command, requests.timeout());
     }
 
     /**
-     * Renews a lease, retrying across leader changes. A renewal needs no session, and does not count against the limit
-     * on pending requests.
+     * Renews a lease, and retries if the leader changes. A renewal is idempotent, so it needs no client session. It
+     * does not count toward the limit on pending requests.
      */
     public CompletableFuture<Reply> renew(long id) {
         return requests.repeat(new Request.Renew(id), requests.timeout());

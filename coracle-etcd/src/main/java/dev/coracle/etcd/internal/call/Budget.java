@@ -6,32 +6,45 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Limits the request memory of one kind of call. A connection may use half of the budget; beyond that, its growing call
- * is evicted. When the whole budget is used, the largest calls are evicted, so that one client cannot lock out the
- * others. Thread-safe.
+ * Limits the total memory of the requests of one kind of call (unary or streaming). Thread-safe.
+ *
+ * <p>The limit is enforced by evicting calls, which means refusing them and freeing their requests. If one connection
+ * uses more than half of the budget, its call that asks for more is evicted. If the whole budget is used up, the
+ * largest calls are evicted, so that one client cannot lock out the others.
  */
 final class Budget {
-    /** A call up to this size is not counted. The limits on calls and streams bound their sum. */
+    /**
+     * The request size up to which a call is not charged to the budget. The total memory of such calls is still
+     * bounded, because the number of calls and streams is limited.
+     */
     private static final int SMALL_BYTES = 2 << 10;
 
-    /** The minimum budget. Half of it holds one flow-control window and the largest message. */
+    /**
+     * The minimum size of the budget. One connection may use half of the budget, and that half must fit one HTTP/2
+     * flow-control window plus the largest message.
+     */
     private static final long MIN_BYTES = 8 << 20;
 
     /**
-     * A connection that holds at most this many bytes may use a reserve of an eighth beyond the budget. Its calls are
-     * also not evicted merely because other evicted calls still hold memory.
+     * The memory usage up to which a connection counts as small. When the budget is used up, small connections may
+     * exceed it by an eighth in total. Their calls are also not evicted while the server waits for the memory of other
+     * evicted calls to be freed.
      */
     private static final int MODEST_BYTES = 32 << 10;
 
     private final long maxBytes;
 
-    /** The claims that may be evicted. This field and all counters are guarded by this. */
+    /**
+     * The memory reservations of the calls that may be evicted when the budget is used up. This field and all counters
+     * are guarded by this.
+     */
     private final Set<Claim> evictable = new LinkedHashSet<>();
 
     private long usedBytes;
 
     /**
-     * The memory that evicted calls hold until their event loops release it. It is not included in {@link #usedBytes}.
+     * The memory of calls that have been evicted, but whose event loops have not freed it yet. It is not included in
+     * {@link #usedBytes}.
      */
     private long evictedBytes;
 
@@ -45,17 +58,17 @@ final class Budget {
         private long evictedBytes;
 
         /**
-         * Creates the claim for a new call.
+         * Creates an empty memory reservation for a new call.
          *
-         * @param onEvicted runs at most once, on any thread and under the budget's lock, so it should only schedule
-         *     work
+         * @param onEvicted runs at most once, if the call must be refused to free memory; it may run on any thread and
+         *     with the budget's lock held, so it should only schedule work
          */
         Claim newClaim(Runnable onEvicted) {
             return new Claim(this, onEvicted);
         }
     }
 
-    /** The request memory used by one call. Only one thread may resize a claim. */
+    /** The memory that is reserved for the requests of one call. Only one thread may resize the reservation. */
     final class Claim {
         private final Share share;
         private final Runnable onEvicted;
@@ -78,8 +91,8 @@ final class Budget {
         }
 
         /**
-         * Protects the call from eviction until its claim is resized. Returns false if the call has already been
-         * evicted.
+         * Protects the call from being evicted from the memory budget, until its reservation is next resized. Returns
+         * false if the call has already been evicted.
          */
         boolean maybePin() {
             if (bytes != 0) {
@@ -113,15 +126,16 @@ final class Budget {
         }
 
         private void makeRoom() {
-            // Many connections could fill the heap before the memory of the evicted calls is free.
+            // Evicted calls free their memory with a delay. Count that memory too, because many connections could
+            // otherwise fill the heap in the meantime.
             boolean flooded = usedBytes + evictedBytes > maxBytes + maxBytes / 2;
             if (share.bytes > maxBytes / 2 || (flooded && share.bytes + share.evictedBytes > MODEST_BYTES)) {
                 evict();
             }
             while (usedBytes > maxBytes && !evictable.isEmpty()) {
                 Claim largest = Collections.max(evictable, Comparator.comparingLong(claim -> claim.bytes));
-                // Let small connections use the reserve, because pinned calls, such as lock waiters with long values,
-                // may hold the whole budget indefinitely.
+                // Let connections that use little memory exceed the budget by an eighth. Calls that cannot be evicted,
+                // such as lock waiters with long values, could otherwise block them indefinitely.
                 if (largest.share.bytes <= MODEST_BYTES && usedBytes <= maxBytes + maxBytes / 8) {
                     break;
                 }

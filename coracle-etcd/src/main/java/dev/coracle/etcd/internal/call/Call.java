@@ -32,8 +32,9 @@ public final class Call implements Executor {
     private static final int SMALL_BYTES = 4 << 10;
 
     /**
-     * The number of ticks for which a client may stop reading a response that holds needed memory. The short limit
-     * applies if other connections are waiting for that memory, and the long limit otherwise.
+     * The number of ticks (of about a second) after which a call is reset if its client is not reading a large
+     * response. This short timeout applies while other connections are waiting for response memory;
+     * {@code LONG_PATIENCE_TICKS} applies under less memory pressure.
      */
     private static final int SHORT_PATIENCE_TICKS = 3;
 
@@ -49,8 +50,8 @@ public final class Call implements Executor {
     private volatile boolean open = true;
 
     /**
-     * The failure with which the call must end, or null. Setting it allocates no memory, and each tick retries ending
-     * the call until that succeeds.
+     * The failure with which the call must end, or null. The failure is recorded here because that needs no memory
+     * allocation. If ending the call fails, for example because the heap is full, the periodic tick tries again.
      */
     private volatile @Nullable Throwable failure;
 
@@ -65,14 +66,14 @@ public final class Call implements Executor {
     private boolean repeatable;
 
     /**
-     * Whether the call ended after sending a response but before being closed. It must still be closed, because gRPC
-     * holds a unary response's buffer until then.
+     * Whether the gRPC call must still be closed although it has already ended. This is the case if it ended after a
+     * response was sent, because gRPC keeps a unary response's buffer until the call is closed.
      */
     private boolean needsLateClose;
 
     /**
-     * Whether the reservation in {@link #room} is for a response that was already sent, rather than for one still to be
-     * sent.
+     * Whether the memory reserved in {@link #room} belongs to a response that has been passed to gRPC. If false, any
+     * reserved memory is for a response that has not been sent yet.
      */
     private boolean sending;
 
@@ -190,15 +191,18 @@ public final class Call implements Executor {
     }
 
     /**
-     * Sends a response if memory is available for it, and returns whether it did. Otherwise the call waits for memory,
-     * and the caller must drop the response and rebuild it when the call is ready. A waiting call therefore holds no
-     * memory.
+     * Sends a response if memory can be reserved for it, and returns whether it was sent. If not, the call waits for
+     * memory. The caller must then discard the response and build it again when the call is ready, so that a waiting
+     * call uses no memory.
      */
     public boolean maybeSend(Response response) {
         return isOpen() && maybeWrite(response, true);
     }
 
-    /** Sends a response that is small or cannot be rebuilt. Returns false if the call has ended instead. */
+    /**
+     * Sends a response without waiting for memory, and returns whether it was sent. If no memory is available, the call
+     * is closed with an error. Use this method for a response that is small or cannot be built again.
+     */
     public boolean send(Response response) {
         if (isOpen() && !maybeWrite(response, false)) {
             close(Status.UNAVAILABLE.withDescription("response: its " + response.size()
@@ -221,7 +225,8 @@ public final class Call implements Executor {
             grpc.sendHeaders(new Metadata());
         }
         grpc.sendMessage(response);
-        // Check now, because gRPC does not signal when a small amount of buffered data has been written.
+        // Try to release the response's memory now, because gRPC does not call onReady after writing only a small
+        // amount of data.
         maybeReleaseRoom();
         return true;
     }
@@ -271,7 +276,7 @@ public final class Call implements Executor {
             close(Status.INTERNAL);
             failure = null;
         } catch (RuntimeException | Error again) {
-            // The next tick tries again.
+            // Ending the call failed. The periodic onTick() will try again.
             broken = true;
         }
     }
@@ -291,8 +296,8 @@ public final class Call implements Executor {
     }
 
     /**
-     * Ends the call if one of its tasks has failed, or if its client has stopped reading a response whose memory is
-     * needed.
+     * Performs the periodic check of this call. It ends the call if one of its tasks has failed, or if its client has
+     * stopped reading a response while other calls need that response's memory.
      */
     void onTick() {
         Throwable thrown = failure;
@@ -324,8 +329,8 @@ public final class Call implements Executor {
     }
 
     /**
-     * Resets the HTTP/2 stream, because a gRPC status would queue behind the unread responses. etcd's clients resume
-     * their watches after this error, as they do after UNAVAILABLE.
+     * Ends the call by resetting its HTTP/2 stream. A gRPC status cannot be used, because it would be queued behind the
+     * responses that the client is not reading. etcd's clients resume their watches after such a reset.
      */
     private void reset() {
         room.blame();

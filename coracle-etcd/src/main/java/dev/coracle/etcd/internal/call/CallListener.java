@@ -6,8 +6,8 @@ import io.grpc.ServerCall;
 import java.util.function.Consumer;
 
 /**
- * Forwards a call's gRPC events to its service, and releases the call's admission slot at the end. Confined to the
- * call's event loop.
+ * Forwards a call's gRPC events to its service. When the call has ended, the listener stops counting it toward the
+ * server's limit on concurrent calls. Confined to the call's event loop.
  */
 abstract class CallListener extends ServerCall.Listener<byte[]> {
     /**
@@ -20,15 +20,18 @@ abstract class CallListener extends ServerCall.Listener<byte[]> {
 
     final Call call;
 
-    /** Preallocated, so that a call can end even when the heap is full. */
+    /**
+     * The task that releases the call's resources. It is allocated in advance, so that a call can end even when the
+     * heap is full.
+     */
     private final Runnable release = this::maybeRelease;
 
     private final Consumer<CallListener> onReleased;
     private boolean released;
 
     /**
-     * Whether a tick is already queued on the event loop. If ticks piled up behind a busy loop, a client would appear
-     * to have stalled for all of them.
+     * Whether a tick (the periodic timeout check) is already queued on the event loop. Timeouts are counted in ticks,
+     * so ticks that piled up behind a busy event loop would make a healthy client time out.
      */
     private volatile boolean tickScheduled;
 
@@ -76,8 +79,8 @@ abstract class CallListener extends ServerCall.Listener<byte[]> {
     }
 
     /**
-     * Schedules a tick on the event loop if the call needs one. Only one thread calls this, and may call it again after
-     * an exception.
+     * Schedules the periodic {@code onTick} on the event loop, if the call needs it. Only one thread may call this
+     * method. If it throws, it can safely be called again.
      */
     void maybeScheduleTick() {
         if (!tickScheduled && needsTicks()) {
@@ -108,8 +111,9 @@ abstract class CallListener extends ServerCall.Listener<byte[]> {
     }
 
     /**
-     * Releases the call's slot and memory once it has ended and is idle. A canceled call keeps both until its work is
-     * done, or canceling would bypass the limits.
+     * Stops counting the call toward the limits on concurrent calls and on memory, once the call has ended and has no
+     * work in progress. A canceled call keeps counting until its work is done, because clients could otherwise bypass
+     * the limits by canceling.
      */
     private void maybeRelease() {
         if (call.hasEnded() && !released) {

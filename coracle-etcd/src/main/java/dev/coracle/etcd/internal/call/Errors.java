@@ -65,8 +65,8 @@ public final class Errors {
     }
 
     /**
-     * Returns the status for a transient failure that has outlasted the timeout. Its code is always UNAVAILABLE, the
-     * only code that clients retry.
+     * Returns the status for a transient failure that persisted until the request timed out. The status code is always
+     * UNAVAILABLE, because etcd's clients retry no other code.
      */
     static Status ofPassing(Throwable failure) {
         Status status = of(failure);

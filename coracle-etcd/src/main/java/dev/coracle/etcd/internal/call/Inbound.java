@@ -16,9 +16,11 @@ import java.util.Deque;
 import java.util.Objects;
 
 /**
- * Accounts for the memory of one connection's requests before gRPC sees them. This is needed because gRPC reopens the
- * connection's flow-control window as soon as data arrives, so every stream can fill its own window, and tracers see
- * only the message that a call has requested. Confined to the connection's event loop.
+ * Tracks the memory of one connection's requests at the HTTP/2 level, before gRPC sees them. Confined to the
+ * connection's event loop.
+ *
+ * <p>gRPC's own mechanisms cannot limit this memory. gRPC reopens the connection's flow-control window as soon as data
+ * arrives, so every stream can buffer a full window. Its stream tracers do not see that buffered data.
  */
 final class Inbound extends Http2FrameListenerDecorator {
     /** The approximate heap overhead of one buffered frame, which matters when frames are tiny. */
@@ -31,8 +33,8 @@ final class Inbound extends Http2FrameListenerDecorator {
     private static final int MAX_STREAMS_WITHOUT_CALL = 1024;
 
     /**
-     * Passes a stream's intake to its new call. This works because the server's executor is direct, so gRPC starts the
-     * call while it handles the headers.
+     * Passes an HTTP/2 stream's {@code Intake} to the gRPC call that is created for the stream. A thread-local works
+     * because the server uses a direct executor, so gRPC starts the call on the thread that reads the stream's headers.
      */
     private static final ThreadLocal<Intake> OPENING = new ThreadLocal<>();
 
@@ -51,7 +53,7 @@ final class Inbound extends Http2FrameListenerDecorator {
         key = handler.connection().newKey();
     }
 
-    /** Returns the intake of the call that is starting on this thread. */
+    /** Returns the {@code Intake} (the request memory tracker) of the gRPC call that is starting on this thread. */
     static Intake opening() {
         return Objects.requireNonNull(OPENING.get(), "a call has begun outside of its headers");
     }
@@ -70,7 +72,8 @@ final class Inbound extends Http2FrameListenerDecorator {
         Http2Stream stream = handler.connection().stream(id);
         StreamIntake intake = stream.getProperty(key);
         if (intake != null) {
-            // Requests have no trailers, and gRPC would take them for a second call.
+            // Reset the stream on a second HEADERS frame. gRPC requests have no trailers, and gRPC would mistake them
+            // for the start of another call.
             intake.reset(Http2Error.PROTOCOL_ERROR);
             return;
         }
@@ -95,7 +98,8 @@ final class Inbound extends Http2FrameListenerDecorator {
         if (intake == null || (!data.isReadable() && !last) || !intake.maybeAdd(data.readableBytes())) {
             return padding;
         }
-        // The frame is a slice of what was read from the socket, and would keep all of that in direct memory.
+        // Copy the data. The frame is a slice of a larger socket read buffer, and would keep that whole buffer in
+        // direct memory.
         ByteBuf copy = Unpooled.wrappedBuffer(ByteBufUtil.getBytes(data));
         try {
             return super.onDataRead(context, id, copy, padding, last);
@@ -125,8 +129,8 @@ final class Inbound extends Http2FrameListenerDecorator {
         private long frameBytes;
 
         /**
-         * The size that the response flow-control window would have if nothing had been sent since the last
-         * {@link #hasSentMore}.
+         * The size that the stream's outbound flow-control window would have if no data had been sent since the last
+         * call of {@link #hasSentMore}. If the actual window is smaller, data has been sent.
          */
         private long untouchedWindow;
 

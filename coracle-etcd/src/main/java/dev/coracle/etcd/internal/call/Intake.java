@@ -17,7 +17,7 @@ public abstract class Intake {
     private boolean unary;
     private boolean done;
 
-    /** The call and its memory claim. Both are null if the call was refused immediately. */
+    /** The call, and the memory reservation for its requests. Both are null if the call was refused immediately. */
     private @Nullable Call call;
 
     private Budget.@Nullable Claim claim;
@@ -61,7 +61,10 @@ public abstract class Intake {
         return call != null;
     }
 
-    /** Checks whether the call has been evicted from the memory budget, and is about to be refused. */
+    /**
+     * Checks whether the call has lost its memory reservation because the budget was used up. Such a call is about to
+     * be refused.
+     */
     final boolean isEvicted() {
         return claim != null && claim.isEvicted();
     }
@@ -94,7 +97,10 @@ public abstract class Intake {
         }
     }
 
-    /** Updates the memory claim from {@link #unreadBytes}, and returns whether the call may continue. */
+    /**
+     * Resizes the call's memory reservation to cover the current request and the {@link #unreadBytes}. Returns false if
+     * the call must be refused for lack of memory.
+     */
     public final boolean recount() {
         Budget.Claim own = Objects.requireNonNull(claim);
         own.resize(requestBytes + unreadBytes());
@@ -103,8 +109,8 @@ public abstract class Intake {
 
     private void refuse(Call refused) {
         refused.close(Errors.TOO_MANY_REQUESTS);
-        // This runs after gRPC's flush. Reset the stream if the status is stuck behind unread responses, since the
-        // requests would otherwise stay in memory.
+        // This task runs after gRPC has flushed. If the call still has not ended, its status is queued behind unread
+        // responses, so reset the stream to free the requests' memory.
         refused.execute(() -> {
             if (!refused.hasEnded()) {
                 reset(Http2Error.ENHANCE_YOUR_CALM);

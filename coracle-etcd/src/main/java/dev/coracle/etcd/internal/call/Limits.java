@@ -8,8 +8,9 @@ import dev.coracle.node.transport.OpenFiles;
  * @param calls the maximum number of unary calls in progress, including those that wait for a lock
  * @param streams the maximum number of open watch, keep-alive and observe streams
  * @param watches the maximum number of watches across all streams
- * @param bufferedBytes a separate limit for each of these: the requests of unary calls, the unprocessed requests of
- *     streams, and a single response. Large responses that clients have not read may use twice as much.
+ * @param bufferedBytes the memory limit in bytes. It applies separately to the requests of all unary calls, to the
+ *     unprocessed requests of all streams, and to any single response. Large responses that clients have not read yet
+ *     may use twice this amount in total.
  */
 public record Limits(int connections, int calls, int streams, int watches, long bufferedBytes) {
     /**
@@ -25,8 +26,8 @@ public record Limits(int connections, int calls, int streams, int watches, long 
     private static final long FULL_HEAP_BYTES = 192 << 20;
 
     /**
-     * Returns the default limits for this process. They allow for the Raft port, which uses up to half of the file
-     * descriptors, and for the log's files.
+     * Returns the default limits, based on this process's heap size and file descriptor limit. They leave file
+     * descriptors for the Raft log, and for the Raft port, which may use up to half of them.
      */
     public static Limits defaults() {
         long heapBytes = Runtime.getRuntime().maxMemory();

@@ -47,14 +47,18 @@ public final class Methods extends HandlerRegistry {
     }
 
     /**
-     * The maximum number of streams that get gRPC's default 32 KiB response queue. The number is limited because tiny
-     * responses use ten times their size in memory. All other calls get {@link #SHORT_QUEUE_BYTES}.
+     * The maximum number of streams that may buffer 32 KiB of responses, which is gRPC's default. All other calls may
+     * buffer only {@link #SHORT_QUEUE_BYTES}. The number is limited because tiny responses take ten times their encoded
+     * size in memory.
      */
     private static final int MAX_LONG_QUEUES = 64;
 
     private static final int SHORT_QUEUE_BYTES = 1 << 10;
 
-    /** The number of ticks for which this member may lag behind before its clients are made to use another member. */
+    /**
+     * The number of ticks (of about a second) for which this member may lag behind the cluster. After that, calls that
+     * wait for state changes are closed, so that their clients switch to another member.
+     */
     private static final int MAX_BEHIND_TICKS = 3;
 
     private static final Metadata.Key<String> HAS_LEADER =
@@ -74,9 +78,10 @@ public final class Methods extends HandlerRegistry {
     private volatile boolean stopped;
 
     /**
-     * The number of consecutive ticks for which this member has lagged behind. Its watches get no events then, so a
-     * client that kept its lease alive here would block a lock without ever learning that it holds it. Written by
-     * {@link #tick}.
+     * The number of consecutive ticks for which this member has lagged behind the cluster. Written by {@link #tick}.
+     *
+     * <p>A lagging member must eventually turn its streams away, because its watches get no events. A client that kept
+     * its lease alive through this member could acquire a lock without noticing, and block all other clients.
      */
     private volatile long behindTicks;
 
@@ -141,8 +146,8 @@ public final class Methods extends HandlerRegistry {
     }
 
     /**
-     * Schedules a tick for all calls. Called about once a second. Calls have no timers of their own, because a single
-     * failure could stop such a timer.
+     * Schedules the periodic timeout check of every call. Called about once a second. The calls share this one timer
+     * because a timer per call could be stopped for good by a single failure.
      */
     public void tick() {
         if (!stopped) {
@@ -180,9 +185,10 @@ public final class Methods extends HandlerRegistry {
     }
 
     /**
-     * Admits or refuses a call. If this throws, the caller ends the call.
+     * Starts a call if the server's limits allow it, and refuses it otherwise. If this method throws, its caller must
+     * end the call.
      *
-     * @param needsLeader whether the client would rather fail than wait for a leader
+     * @param needsLeader whether the client has asked for the call to fail if the cluster has no leader
      */
     public ServerCall.Listener<byte[]> begin(
             Method method, ServerCall<byte[], Response> grpc, Intake intake, boolean needsLeader) {
@@ -206,7 +212,8 @@ public final class Methods extends HandlerRegistry {
             intake.open(call, unary);
             start(grpc, call, unary);
         };
-        // Nothing may throw after this point, because the slot is released only if gRPC gets the listener.
+        // From here on, the call counts toward the limit until its listener releases it. No exception may escape,
+        // because gRPC would then never get the listener.
         if (!places.maybeTake(1)) {
             return refuse(grpc, Errors.TOO_MANY_REQUESTS);
         }

@@ -1,8 +1,10 @@
 package dev.coracle.etcd.internal.call;
 
 /**
- * Limits the number of calls, streams or watches. Connections that use only a few slots can draw on a reserve beyond
- * the limit, so that a client that has taken all slots cannot keep another from releasing its lock. Thread-safe.
+ * Limits the number of concurrent calls, streams or watches of a server. Thread-safe.
+ *
+ * <p>Connections that have only a few of them may exceed the limit by a small reserve. A client that has exhausted the
+ * limit therefore cannot keep another client from releasing its lock.
  */
 public final class Places {
     private static final int FEW = 64;
@@ -10,7 +12,10 @@ public final class Places {
     private final int limit;
     private final int reserve;
 
-    /** The number of slots taken by all connections. This field and the per-connection counts are guarded by this. */
+    /**
+     * The number of calls, streams or watches that all connections have open. This field and the per-connection counts
+     * are guarded by this.
+     */
     private int total;
 
     Places(int limit) {
@@ -18,7 +23,7 @@ public final class Places {
         reserve = limit / 8;
     }
 
-    /** The slots taken by one connection. */
+    /** Counts the calls, streams or watches that one connection has open. */
     public final class Share {
         private int taken;
 

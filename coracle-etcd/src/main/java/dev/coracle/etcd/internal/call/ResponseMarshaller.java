@@ -28,7 +28,7 @@ final class ResponseMarshaller implements MethodDescriptor.Marshaller<Response> 
         throw new UnsupportedOperationException("the server only writes responses");
     }
 
-    @SuppressWarnings("InputStreamSlowMultibyteRead") // It is never read.
+    @SuppressWarnings("InputStreamSlowMultibyteRead") // gRPC copies this stream with drainTo() and never calls read().
     private static final class Source extends InputStream implements KnownLength, Drainable {
         private final Response response;
 

@@ -5,28 +5,35 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Limits the memory of large responses, from before they are encoded until the client has read them. Thread-safe.
+ * Limits the total memory of large responses. A response counts from before it is encoded until the client has read it.
+ * Thread-safe.
  *
- * <p>A connection must leave more memory free than it already holds. A client that does not read therefore gets at most
- * about half of the budget. A response must also leave a multiple of its own size free, so that large responses cannot
- * block smaller ones.
+ * <p>A connection may reserve memory only if more stays free than the connection already uses, so a client that does
+ * not read gets at most about half of the total. A response must also leave a multiple of its own size free, so that
+ * large responses cannot block smaller ones.
  */
 final class ResponseRoom {
     private static final int HEADROOM_FACTOR = 8;
 
     private final long maxBytes;
 
-    /** The shares with waiting claims, in the order in which they began to wait. Guarded by this, like all other fields. */
+    /**
+     * The connections that have responses waiting for memory, in the order in which they began to wait. Guarded by
+     * this, like all other fields.
+     */
     private final Set<Share> waitingShares = new LinkedHashSet<>();
 
-    /** The sum of all claims. It exceeds {@link #maxBytes} only while a single response does. */
+    /**
+     * The total memory reserved for responses. It can exceed {@link #maxBytes} only if a single response is larger than
+     * that limit.
+     */
     private long usedBytes;
 
     ResponseRoom(long maxBytes) {
         this.maxBytes = maxBytes;
     }
 
-    /** How urgently other calls need the memory that a claim holds. */
+    /** How urgently other calls need the memory that is reserved for one call's response. */
     enum Pressure {
         NONE,
         /** Other calls on the same connection are waiting, or more than half of the budget is in use. */
@@ -41,15 +48,17 @@ final class ResponseRoom {
         private long bytes;
 
         /**
-         * Whether one of this connection's calls was reset since the connection began to wait. Its other calls probably
-         * do not read either, so they are served last.
+         * Whether a call of this connection was reset for not reading its response, while other calls of the connection
+         * were waiting for memory. The client probably would not read those responses either, so the connection gets
+         * memory last.
          */
         private boolean blamed;
 
         /**
-         * Creates the claim for a new call.
+         * Creates an empty memory reservation for a new call's responses.
          *
-         * @param onGranted runs on any thread and under the budget's lock, so it should only schedule work
+         * @param onGranted runs when memory that the call was waiting for has been reserved; it may run on any thread
+         *     and with the lock held, so it should only schedule work
          */
         Claim newClaim(Runnable onGranted) {
             return new Claim(this, onGranted);
@@ -85,8 +94,8 @@ final class ResponseRoom {
          * Replaces the current reservation with one of {@code size} bytes, and returns whether the memory was
          * available.
          *
-         * @param mayWait whether to wait for the memory if it is unavailable; if false, the reservation may use most of
-         *     the headroom
+         * @param mayWait whether to wait in line if the memory is unavailable; if false, the reservation may also use
+         *     most of the memory that is normally kept free for smaller responses
          */
         boolean maybeReserve(long size, boolean mayWait) {
             synchronized (ResponseRoom.this) {
@@ -110,7 +119,8 @@ final class ResponseRoom {
 
         /** Releases the reserved memory, or stops waiting for memory. */
         void release() {
-            // In this order, because a grant sets the bytes before it ends the wait.
+            // Check isWaiting() first. A concurrent grant sets the reserved bytes before it clears the waiting state,
+            // so this order cannot miss both.
             if (isWaiting() || isHeld()) {
                 synchronized (ResponseRoom.this) {
                     clear();
@@ -158,8 +168,9 @@ final class ResponseRoom {
     }
 
     /**
-     * Grants available memory to the waiting connections whose {@code blamed} flag matches. Returns true if none of
-     * them is still waiting.
+     * Grants available memory to waiting connections, and returns true if none of them is still waiting. Considers only
+     * the low-priority connections, whose clients have failed to read a response, if {@code blamed} is true, and only
+     * the other connections if it is false.
      */
     private boolean grantAll(boolean blamed) {
         boolean all = true;

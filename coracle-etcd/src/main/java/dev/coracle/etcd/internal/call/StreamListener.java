@@ -7,8 +7,8 @@ import java.util.function.Function;
 /** Forwards the events of a streaming call to its {@link StreamHandler}. */
 final class StreamListener extends CallListener {
     /**
-     * The number of ticks without a leader after which a stream that requires one is closed. As in etcd, this outlasts
-     * an ordinary election.
+     * The number of ticks (of about a second) without a leader after which a stream is closed, if its client requires a
+     * leader. As in etcd, this is longer than an ordinary election takes.
      */
     private static final int MAX_LEADERLESS_TICKS = 3;
 
@@ -35,7 +35,8 @@ final class StreamListener extends CallListener {
 
     @Override
     public void onHalfClose() {
-        // An evicted call has dropped a request, so it must not end as if all requests had been processed.
+        // Ignore the half-close if the call was evicted from the memory budget. It has lost a request, so it must not
+        // end as if all requests had been processed.
         if (!call.intake().isEvicted()) {
             call.guard(handler::onHalfClose);
         }

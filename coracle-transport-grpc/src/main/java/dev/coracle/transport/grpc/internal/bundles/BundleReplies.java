@@ -10,19 +10,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Collects the responses to one bundle (a batch of requests), so that they are sent together. They are sent as soon as
- * no further response is expected soon, they fill a frame, or the first has waited for {@link #HOLD_NANOS}.
- * Thread-safe.
+ * Collects the responses to one bundle (a batch of requests), so that they can be sent together. The collected
+ * responses are sent when all requests except long-running ones have a response, when the responses fill a frame, or
+ * when the oldest response has waited for {@link #HOLD_NANOS}. Thread-safe.
  */
 public final class BundleReplies {
-    /** The maximum time to hold back a response. It is below the 2 ms limit, because timers fire late. */
+    /**
+     * The time for which a response may be delayed so that it can be sent together with others. The intended maximum
+     * delay is 2 ms, and this value is lower because timers fire late.
+     */
     static final long HOLD_NANOS = TimeUnit.MICROSECONDS.toNanos(1500);
 
     private final long firstNumber;
 
     /**
-     * How long responses are held back. It is 0 for a bundle addressed to several groups, whose responses need not
-     * arrive together.
+     * How long a response may be delayed so that it can be sent together with others. The value is 0 if the bundle's
+     * requests are for several Raft groups, because those responses need not arrive together.
      */
     private final long holdNanos;
 
@@ -30,8 +33,8 @@ public final class BundleReplies {
     private final Consumer<List<CallPart>> sender;
 
     /**
-     * Starts the timer at the end of the current {@link Burst}. The other responses usually arrive before then, which
-     * makes the timer unnecessary.
+     * Starts the timer that limits how long responses are delayed. This action is deferred to the end of the current
+     * {@link Burst}, because the remaining responses usually arrive by then and no timer is needed.
      */
     private final Burst.Flush startTimer = this::startTimer;
 
@@ -46,8 +49,8 @@ public final class BundleReplies {
     private long heldSinceNanos;
 
     /**
-     * Whether the caller has been sent any response, after which the bundle no longer counts against the caller's send
-     * window.
+     * Whether any response to this bundle has been sent. The caller limits how many of its bundles may be without a
+     * response, and no longer counts this bundle after the first response.
      */
     private boolean answered;
 

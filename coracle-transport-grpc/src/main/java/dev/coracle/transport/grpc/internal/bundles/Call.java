@@ -8,8 +8,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request on a connection, and the future of its reply. Sending it races with failing it: either it is sent, or the caller
- * learns that it was not sent, never both.
+ * An outgoing request, which is also the future of its response. One thread may try to send the request while another
+ * thread fails it. An atomic state ensures that a request is never sent after its caller has been told that it was not
+ * sent.
  */
 final class Call extends CompletableFuture<byte[]> {
     private static final AtomicIntegerFieldUpdater<Call> STATE =
@@ -41,12 +42,16 @@ final class Call extends CompletableFuture<byte[]> {
     @Nullable
     CallRequest request;
 
-    /** Whether the reply has arrived. Until it is delivered, only the deadline may fail the request. */
+    /**
+     * Whether the response has arrived. Between the response's arrival and its delivery to the caller, only a timeout
+     * can still fail the request.
+     */
     boolean replied;
 
     private final Consumer<Call> onEnd;
 
-    // Written before the state becomes SENT, and read only by a thread that has seen that state.
+    // The frame in which this request was sent. Written before the state becomes SENT, and read only by a thread that
+    // has seen that state.
     private @Nullable SentCalls frame;
     private int position;
 

@@ -9,12 +9,12 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fair queue of requests that wait to be sent. Requests are divided by key into lanes, which are FIFO queues served
- * round-robin, so a backlog in one lane delays another by at most one turn. The requests taken in one turn form one
- * section of a bundle.
+ * A fair queue of requests that are waiting to be sent. Requests with the same key share a FIFO queue, called a lane.
+ * The lanes are served round-robin, so that a backlog in one lane cannot starve the other lanes. Requests that are
+ * taken consecutively from one lane form one section of a bundle (a batch of requests).
  */
 final class CallQueue {
-    /** The number of bytes after which the next lane is served. */
+    /** The number of bytes that are taken from one lane (the queue for one key) before the next lane is served. */
     static final int TURN_BYTES = 16 << 10;
 
     private static final class Lane {
@@ -28,13 +28,19 @@ final class CallQueue {
 
     private final ToLongFunction<Call> laneOf;
 
-    /** The non-empty lanes and {@link #latest}, by key. */
+    /**
+     * The lanes (FIFO queues of requests) by key. Contains every non-empty lane, and also the {@link #latest} lane even
+     * if it is empty.
+     */
     private final Map<Long, Lane> lanes = new HashMap<>();
 
     /** The non-empty lanes in round-robin order. The first is currently being served. */
     private final ArrayDeque<Lane> turns = new ArrayDeque<>();
 
-    /** The lane of the latest request. With one lane, this saves every lookup and allocation. */
+    /**
+     * The lane to which the most recent request was added. Caching it avoids a map lookup and an allocation per request
+     * when all requests have the same key.
+     */
     private @Nullable Lane latest;
 
     private long turnBytes;

@@ -20,11 +20,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the outgoing requests of one connection, from submission until the response. Each request has its own outcome
- * and deadline. Thread-safe; no future is completed under the lock.
+ * and deadline. Thread-safe; no future is completed while the lock is held.
  *
- * <p>Commands and queries are sent in bundles, preserving the order within each group. While the {@link Window} is
- * full, they wait and form the next bundle, unless many are waiting. The leader thus receives a few large batches
- * instead of many small ones. Other requests never wait for the window.
+ * <p>Commands and queries are sent in batches, called bundles, in their original order within each Raft group. While
+ * too many bundles are awaiting a response (see {@link Window}), new commands and queries are queued for the next
+ * bundle, so that the leader receives a few large batches instead of many small ones. All other requests are sent
+ * without this delay.
  */
 public final class OutgoingCalls {
     /** The connection that carries the requests. */
@@ -36,8 +37,8 @@ public final class OutgoingCalls {
         boolean isReady();
 
         /**
-         * Optionally waits a moment so that callers can queue more requests for the frame. Called by a sender thread
-         * that was woken to send the frame.
+         * Waits briefly, if that is useful, so that other threads can queue more requests before the next frame is
+         * sent. Called by the sender thread after it has been woken up. The default does not wait.
          */
         default void awaitMore(LongSupplier queuedBytes, long fullBytes) {}
 
@@ -60,14 +61,15 @@ public final class OutgoingCalls {
     }
 
     /**
-     * A bundle of this many requests does not wait for the send window. Its fixed cost is small compared with that of
-     * its requests, and the leader's log batches the bundles that arrive during one sync.
+     * The number of queued requests at which a bundle is sent immediately, even if earlier bundles are still awaiting a
+     * response. A larger bundle would gain little, because the overhead per bundle is already small at this size, and
+     * the leader combines all bundles that arrive during one disk sync.
      */
     static final int LARGE_BUNDLE = 128;
 
     /**
-     * The maximum size of a bundle. Larger bundles save no work, and would prevent the processing stages from
-     * overlapping.
+     * The maximum size of a bundle (a batch of requests), in bytes. A larger bundle would not be more efficient, and
+     * would keep the sender and the receiver from working in parallel.
      */
     private static final int MAX_BUNDLE_BYTES = 128 << 10;
 
@@ -78,8 +80,8 @@ public final class OutgoingCalls {
     private static final long MIN_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     /**
-     * The maximum delay of a deadline check. A scheduled timer keeps this object in memory, so it is not set for
-     * distant deadlines.
+     * The maximum delay until the next check for expired requests. The delay is limited because a scheduled timer keeps
+     * this object from being garbage collected.
      */
     private static final long MAX_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -93,8 +95,8 @@ public final class OutgoingCalls {
     /** The number of requests that have not ended. */
     private final AtomicInteger size = new AtomicInteger();
 
-    // Guarded by this. Invariant: a request that has not ended is in one of the queues or in a frame of "sent", and
-    // a check of deadlines is scheduled.
+    // Guarded by this. Invariant: every pending request is in "plain", in "bundled" or in a frame of "sent", and a
+    // timeout check is scheduled while any request is pending.
     private final CallQueue plain = new CallQueue(call -> 0);
     private final CallQueue bundled = new CallQueue(call -> call.clusterId);
 
@@ -113,18 +115,21 @@ public final class OutgoingCalls {
     private long receivedFrames;
 
     /**
-     * Whether the last received frame had several responses, whose callers are likely to send their next requests
-     * together.
+     * Whether the last received frame contained several responses. If so, several callers are likely to submit their
+     * next requests at about the same time.
      */
     private boolean batched;
 
-    /** Whether a thread is sending, or has been asked to. */
+    /** Whether a thread is sending queued requests, or has been scheduled to send them. */
     private boolean sending;
 
-    /** The first cluster id for which the node has served a request, or 0. */
+    /** The cluster ID of the first request that the remote node served, or 0 if it has served none. */
     private long servedClusterId;
 
-    /** Whether the node has served a second cluster id, as only a host does. May be read without the lock. */
+    /**
+     * Whether the remote node has served requests for more than one cluster ID, which shows that it is a multi-group
+     * host. May be read without the lock.
+     */
     private volatile boolean servesManyGroups;
 
     private boolean closed;
@@ -179,7 +184,8 @@ public final class OutgoingCalls {
             due = !sending && nextQueue(nowNanos) != null;
         }
         if (due && !Burst.defer(flush)) {
-            // Waking another thread costs time, but lets the requests that are about to follow share the frame.
+            // If this is the only request, send it on this thread. Otherwise let another thread send it, which costs a
+            // wake-up but lets the following requests share the frame.
             if (alone) {
                 flush();
             } else {
@@ -284,8 +290,8 @@ public final class OutgoingCalls {
     }
 
     /**
-     * Checks whether the send window allows another bundle. If not, schedules sending to resume when the oldest
-     * unacknowledged bundle becomes overdue.
+     * Checks whether few enough bundles are awaiting a response that another bundle may be sent. If not, schedules a
+     * new attempt for the time when the oldest of those bundles stops counting toward the limit.
      */
     private boolean isWindowOpen(long nowNanos) {
         long leftNanos = window.waitNanos(bundled.size(), servesManyGroups, nowNanos);
@@ -310,7 +316,7 @@ public final class OutgoingCalls {
 
     // ---- replies
 
-    /** Tells whether all these replies belong to bundles. */
+    /** Checks whether all the given responses are for requests that were sent in bundles. */
     public synchronized boolean answersBundles(List<CallPart> replies) {
         long checked = 0;
         for (CallPart reply : replies) {
@@ -329,8 +335,8 @@ public final class OutgoingCalls {
     }
 
     /**
-     * Accepts a frame of responses, and returns a task that completes their futures. The task may block in callers'
-     * code. Call {@link #resume} after running it.
+     * Accepts a frame of responses, and returns a task that completes their futures. The task may block, because it
+     * runs the application's callbacks. Call {@link #resume} after running the task.
      */
     public Runnable receive(List<CallPart> replies) {
         @Nullable Call[] calls = new Call[replies.size()];
@@ -364,7 +370,8 @@ public final class OutgoingCalls {
                     complete(call, replies.get(i));
                 }
             }
-            // The window opens only now, so that the callers who were just answered can share the next bundle.
+            // Remove the bundles from the send window only after the callbacks have run, so that the new requests of
+            // those callbacks can share the next bundle.
             synchronized (this) {
                 answered.forEach(window::remove);
             }
@@ -385,8 +392,8 @@ public final class OutgoingCalls {
             return;
         }
         CallException failure = Statuses.toException(reply.status(), reply.refused(), true, address);
-        // Keep a connection to a host: a host returns the same error for a group that it does not run, and its other
-        // groups still need the connection.
+        // Retire the connection if it leads to another cluster, unless the node is a multi-group host. A host reports
+        // "other cluster" for any group that it does not run, and the connection is still needed for its other groups.
         if (failure.isOtherCluster() && !servesManyGroups) {
             // The host name may resolve to another address by now.
             link.retire();
@@ -396,7 +403,7 @@ public final class OutgoingCalls {
 
     // ---- failures
 
-    /** Closes this object to further requests if none is pending, and returns whether none is pending. */
+    /** Stops accepting new requests if no request is pending. Returns true if no request is pending. */
     public synchronized boolean maybeClose() {
         closed |= size.get() == 0;
         return size.get() == 0;

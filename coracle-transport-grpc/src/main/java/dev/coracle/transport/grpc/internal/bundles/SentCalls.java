@@ -16,11 +16,14 @@ final class SentCalls {
     final boolean isBundle;
     final long sentNanos;
 
-    /** The number of this frame's requests that count against the {@link Window}. Set by the window. */
+    /**
+     * The number of this frame's requests that count toward the limit on unanswered requests. Set by {@link Window}.
+     */
     int counted;
 
     /**
-     * The requests by position. A completed request clears its slot without a lock, so other threads may still see it.
+     * The requests, indexed by their position in the frame. A request sets its element to null when it completes. It
+     * does so without a lock, so other threads may still see a completed request here.
      */
     private final @Nullable Call[] calls;
 

@@ -9,36 +9,43 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The send window of a connection: the bundles that have not received any response yet. While it holds {@link #BUNDLES}
- * bundles, further requests wait and form the next bundle. Not thread-safe.
+ * The send window of a connection, which consists of the bundles (batches of requests) that have not received any
+ * response yet. While the window contains {@link #BUNDLES} bundles, new requests are queued for the next bundle. Not
+ * thread-safe.
  *
- * <p>On a connection to a host, a group becomes overdue when a bundle with its requests times out of the window, and
- * stays so until its next response. An overdue group's requests do not count against the window, so a blocked group
- * delays the others only once.
+ * <p>On a connection to a multi-group host, one blocked Raft group must not keep delaying the others. If a bundle gets
+ * no response in time, its groups are therefore marked as overdue until they respond again, and requests for overdue
+ * groups do not count toward the window.
  */
 final class Window {
-    /** The size of the window. With two, one bundle can be in transit while the leader commits the other. */
+    /**
+     * The maximum number of bundles (batches of requests) that may be awaiting their first response. With two, one
+     * bundle can be in transit while the leader commits the other.
+     */
     static final int BUNDLES = 2;
 
     /** A bundle without a reply leaves the window after this time, so that slow requests do not hold up the others. */
     static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
-     * The maximum number of groups tracked as overdue. The limit is needed because a group that never responds again
-     * stays in the set.
+     * The maximum number of Raft groups that are recorded as slow to respond. Without a limit, groups that never
+     * respond again would accumulate forever.
      */
     private static final int MAX_OVERDUE_GROUPS = 4096;
 
     /** The bundles without a response, oldest first. */
     private final ArrayDeque<SentCalls> bundles = new ArrayDeque<>();
 
-    /** The cluster ids of the overdue groups. */
+    /** The cluster IDs of the Raft groups that did not respond to a bundle in time, and have not responded since. */
     private final Set<Long> overdue = new HashSet<>();
 
-    /** The sum of the bundles' {@link SentCalls#counted}. */
+    /** The number of requests in the window, which is the sum of {@link SentCalls#counted} over all its bundles. */
     private int requests;
 
-    /** Adds a bundle that has been sent, unless all its requests are for overdue groups. */
+    /**
+     * Adds a sent bundle to the window. The bundle is ignored if all its requests are for Raft groups that are already
+     * known to respond late.
+     */
     void add(SentCalls bundle, List<CallRequest> sent) {
         bundle.counted = overdue.isEmpty()
                 ? sent.size()
@@ -64,10 +71,13 @@ final class Window {
     }
 
     /**
-     * Returns the maximum time that the waiting requests must still wait, or 0 if they may be sent. They may also be
-     * sent once they number half of the requests in the window, since the leader may be delaying its batch for them.
+     * Returns the maximum time until the queued requests may be sent, or 0 if they may be sent now.
      *
-     * @param manyGroups whether the connection leads to a host
+     * <p>Even if the window is full, the queued requests may be sent once there are at least half as many of them as
+     * there are requests in the window. The reason is that the leader may be waiting for these requests to complete its
+     * own batch.
+     *
+     * @param manyGroups whether the remote node is a multi-group host
      */
     long waitNanos(int waiting, boolean manyGroups, long nowNanos) {
         while (bundles.size() >= BUNDLES && 2 * waiting < requests) {

@@ -12,13 +12,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** Batches replies from many threads into frames. Those that are queued during one send share the next frame. */
+/**
+ * Combines responses from many threads into frames. All responses that are queued while one frame is being sent go into
+ * the next frame.
+ */
 public final class CallBatcher {
     private final Executor executor;
     private final BooleanSupplier isReady;
     private final Consumer<List<CallPart>> frames;
 
-    /** Guarded by itself. */
+    /** The responses that are waiting to be sent. Access is synchronized on the queue. */
     private final Queue<CallPart> queue = new ArrayDeque<>();
 
     private final AtomicLong queuedBytes = new AtomicLong();
@@ -47,9 +50,11 @@ public final class CallBatcher {
     }
 
     /**
-     * Queues parts for sending. Within a {@link Burst}, the calling thread sends them at the end.
+     * Queues responses for sending. If the calling thread is inside a {@link Burst}, that thread sends them when the
+     * burst ends.
      *
-     * @param alone true if no other part is expected soon; the calling thread then sends them, which saves a wake-up
+     * @param alone true if no other response is expected soon, in which case the calling thread sends these itself
+     *     instead of waking another thread
      */
     void send(List<CallPart> parts, boolean alone) {
         long bytes = 0;
@@ -70,7 +75,7 @@ public final class CallBatcher {
         }
     }
 
-    /** Sends one frame on this thread, unless another one is sending. */
+    /** Sends one frame on the calling thread, unless another thread is already sending. */
     private void flush() {
         if (sending.compareAndSet(false, true)) {
             try {

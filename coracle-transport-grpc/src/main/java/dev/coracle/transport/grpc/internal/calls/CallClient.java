@@ -22,14 +22,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Sends requests: in frames to nodes that offer them, otherwise as unary gRPC calls. Thread-safe. */
+/**
+ * Sends requests to other nodes. It uses Coracle's own framed protocol if the node has announced support for it, and
+ * unary gRPC calls otherwise. Thread-safe.
+ */
 public final class CallClient {
 
     public static final int MAX_CONNECTIONS = 256;
 
     /**
-     * The payload of a probe, which is deliberately not a valid {@link CallRequest}. Nodes of every version reject it
-     * immediately, without calling a handler.
+     * The payload of a probe, which is a call that only tests whether the node has read all earlier calls. The payload
+     * is deliberately not a valid {@link CallRequest}, so that nodes of every version reject it immediately without
+     * calling a handler.
      */
     private static final byte[] PROBE = {-1};
 
@@ -172,7 +176,8 @@ public final class CallClient {
                     false,
                     address + ": a request of " + bytes + " bytes is more than the limit of " + maxRequestBytes);
         }
-        // If callbacks block, replies stay queued even after their requests have timed out.
+        // Also limit the queue of undelivered responses. If callbacks block, responses stay in that queue after their
+        // requests have timed out and are no longer counted as pending.
         if (pendingCalls.incrementAndGet() > maxCalls
                 || threads.replies.getQueue().size() > maxCalls) {
             pendingCalls.decrementAndGet();
@@ -184,7 +189,10 @@ public final class CallClient {
         return null;
     }
 
-    /** Opens a call stream, unless one exists or one failed recently. */
+    /**
+     * Opens a frame connection for requests to the address, unless such a connection exists or an attempt to open one
+     * failed recently.
+     */
     private synchronized void openFrames(String address, SocketAddress remote) {
         streams.values().removeIf(OutgoingCallStream::isReplaceable);
         boolean wanted = !streams.containsKey(address) && streams.size() < MAX_CONNECTIONS;

@@ -102,7 +102,8 @@ public final class CallService implements RequestDispatcher.Handler {
         }
         long node = config.nodeOf(request.from());
         if (node == 0 && request.from() != 0) {
-            // Reject this sender ID, because the caller would be admitted as a client but handled as a member.
+            // Reject a non-zero sender ID that contains no host ID. Such a caller would be checked as a client, but
+            // then be handled as a member.
             return Status.PERMISSION_DENIED.withDescription("from: " + Long.toUnsignedString(request.from())
                     + " must be 0, or have the id of a host as its lower half");
         }

@@ -6,11 +6,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Briefly delays sending so that a frame can fill. A sender thread that is woken for the first part often preempts the
- * thread that is about to queue more, and would then send each part in its own frame. Used only by the sending thread.
+ * Briefly delays sending, so that more requests or responses can be added to a frame. Without the delay, the sender
+ * thread often preempts the producing thread after the first item, and every item is sent in its own frame. Used only
+ * by the sender thread.
  */
 final class FrameFiller {
-    /** A yield that takes longer than this without filling a frame indicates that the CPU went to unrelated work. */
+    /**
+     * The duration above which a {@code Thread.yield()} counts as slow if it did not fill a frame. A slow yield
+     * indicates that the CPU was given to unrelated threads.
+     */
     private static final long SLOW_YIELD_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
     /** After a slow yield, yielding is suspended for this multiple of the yield's duration. */
@@ -21,7 +25,9 @@ final class FrameFiller {
     /** The time until which yielding is suspended. */
     private Deadline pauseEnd = Deadline.after(0, TimeUnit.NANOSECONDS);
 
-    /** Yields for as long as parts keep coming, and less than a full frame is queued. */
+    /**
+     * Yields the CPU repeatedly, for as long as other threads keep queuing data and less than a full frame is queued.
+     */
     @SuppressWarnings("ThreadPriorityCheck") // Only the size of the frame depends on the scheduler.
     void await(LongSupplier queuedBytes, long fullBytes) {
         if (!pauseEnd.isExpired()) {

@@ -22,12 +22,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server side of a frame connection that carries one caller's requests, many per frame. The replies to a bundle are
- * sent together, others as soon as they are ready. The next frame is read only when all requests of the current one have been dispatched and the caller
- * keeps up with reading the replies.
+ * The server side of a frame connection that carries one caller's requests, many per frame. Responses to a bundle (a
+ * batch of requests) are sent together, and all other responses are sent as soon as they are ready. For backpressure,
+ * the next frame is read only after all requests of the current frame have been dispatched, and only while the caller
+ * keeps reading the responses.
  */
 public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
-    /** Callers close idle connections sooner, so this timeout only catches callers that have vanished. */
+    /**
+     * The time after which an idle connection is closed. Callers close their idle connections sooner, so this timeout
+     * affects only callers that have disappeared.
+     */
     private static final Duration MAX_IDLE = Duration.ofMinutes(5);
 
     private final Scheduler scheduler;
@@ -170,7 +174,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
         }
     }
 
-    /** Turns a request's outcome into a part of a frame. */
+    /** Converts a request's outcome into a response, and queues that response for the next frame. */
     private final class PartOutcome implements RequestDispatcher.Outcome {
         private final long number;
         private final int requestBytes;

@@ -42,7 +42,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     private static final Status SHARE_USED_UP = Status.RESOURCE_EXHAUSTED.withDescription(
             "this group has used up its share of the host's pending requests: send it fewer requests at once");
 
-    /** Checks a group's share of the pending requests against the port's free capacity. */
+    /** Limits how much of the port's capacity for pending requests a single Raft group may use. */
     interface Shares {
         /**
          * Tries to reserve capacity for a request. If {@code reserved} is true, the request may use the capacity that
@@ -63,8 +63,8 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     private volatile int ended;
 
     /**
-     * The group's share against which this request counts with {@link #shareBytes}. The thread that clears this field
-     * releases the request from the share.
+     * The per-group quota to which this request's {@link #shareBytes} are charged, or null if there is none. The thread
+     * that sets this field to null must return those bytes to the quota.
      */
     private volatile @Nullable RequestShare share;
 
@@ -79,8 +79,8 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     /**
      * Creates a request.
      *
-     * @param clientRefusal the status with which to refuse a client if only the capacity reserved for members was left;
-     *     otherwise null
+     * @param clientRefusal the status with which to refuse the request if it turns out to come from a client rather
+     *     than a member, or null if there is capacity for clients too
      */
     IncomingRequest(
             RequestDispatcher.Handler handler,

@@ -4,7 +4,7 @@ import dev.coracle.transport.grpc.internal.bundles.Timers;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import io.grpc.Deadline;
 
-/** Runs the tasks of bundles on the transport's control threads. */
+/** Provides the clock and the timers for request batching, and runs their tasks on the transport's control threads. */
 record NetworkTimers(NetworkThreads threads) implements Timers {
     @Override
     public long nanoTime() {

@@ -32,11 +32,14 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
 
     private static final Duration MAX_IDLE = Duration.ofMinutes(1);
 
-    /** The life cycle, in order. Only {@code OPEN} accepts new requests. */
+    /**
+     * The states of the stream, in the order in which it passes through them. The stream accepts new requests only in
+     * state {@code OPEN}.
+     */
     private enum State {
         OPENING,
         OPEN,
-        /** Pending requests may still get their replies. */
+        /** The stream accepts no new requests, but pending requests may still get their responses. */
         RETIRED,
         ENDED
     }
@@ -81,7 +84,10 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
         idle = new Watchdog(threads.timer, MAX_IDLE, this::retire);
     }
 
-    /** Connects and sends this side's frame limit, which the node must acknowledge. */
+    /**
+     * Connects to the node and sends the maximum frame size that this client accepts. The stream is open once the node
+     * has acknowledged that message.
+     */
     void begin() {
         call.start(this, new Metadata());
         call.request(1);
@@ -142,8 +148,8 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     }
 
     /**
-     * Discards the gRPC channel to this address too. Whatever broke this connection, such as a firewall, has probably
-     * broken that channel as well.
+     * Handles a connection that seems to be dead, by retiring it and also discarding the gRPC channel to the same
+     * address. Whatever broke this connection, such as a firewall, has probably broken that channel as well.
      */
     @Override
     public void onSilence() {

@@ -27,7 +27,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Makes unary gRPC calls, and reports what their replies tell about the connection. Thread-safe. */
+/**
+ * Makes unary gRPC calls. It also acts on what a call reveals about its connection, for example that the connection
+ * failed or that the node supports frame connections. Thread-safe.
+ */
 final class UnaryCalls {
     private final NetworkThreads threads;
     private final Dialer dialer;
@@ -181,7 +184,8 @@ final class UnaryCalls {
                 future.completeExceptionally(failure);
                 return;
             }
-            // gRPC no longer enforces the deadline, and all reply threads may be blocked.
+            // Enforce the deadline with a separate timer. gRPC stops enforcing it once the response has arrived, but
+            // delivery can still be delayed if all reply threads are blocked.
             Future<?> timer = threads.atDeadline(deadline.timeRemaining(TimeUnit.NANOSECONDS), this::expire);
             threads.replies.execute(() -> {
                 timer.cancel(false);

@@ -18,16 +18,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits, per address, the number of unary calls that the node may not have read yet. Further requests wait here, and
- * are sent in frames if a frame connection has opened in the meantime. Thread-safe; no request is sent or completed
- * under the lock.
+ * Limits, per address, the number of unary gRPC calls that the node may not have read yet. Further requests are queued
+ * here, and are sent over a frame connection instead if one opens in the meantime. Thread-safe; no request is sent or
+ * completed while the lock is held.
  *
- * <p>A unary call costs the node's network thread many times as much as a request in a frame. Without this limit, a
- * busy client that has just lost its frame connection would keep the node from serving anyone else.
+ * <p>The limit is needed because a unary call costs the node's network thread far more than a request in a frame.
+ * Without it, a busy client that has lost its frame connection would keep the node from serving anyone else.
  *
- * <p>A response confirms that the node has also read all earlier calls. Requests such as long polls may get no response
- * for a long time, so a probe is sent after them when other requests have to wait. The number of open calls is
- * therefore not limited.
+ * <p>A response confirms that the node has also read all earlier calls. Long polls may get no response for a long time,
+ * so when requests are queued, this class sends a probe: a call that the node answers immediately. Calls that the node
+ * has read but not answered therefore do not count toward the limit.
  */
 final class UnaryWindows {
     static final int MAX_UNCONFIRMED = 512;
@@ -35,9 +35,11 @@ final class UnaryWindows {
     private static final int MAX_ADDRESSES = 256;
 
     /**
-     * A request that can be sent in a frame or as a unary call. Either way it is sent with its full timeout, and a
-     * request that has waited is canceled at its original deadline. With only the remaining timeout, a missing response
-     * could make the connection look dead.
+     * A request that can be sent either in a frame or as a unary gRPC call.
+     *
+     * <p>A request that was queued is still sent with its full timeout, and is canceled separately at its original
+     * deadline. If it were sent with only the short remaining time, its timeout could be mistaken for a dead
+     * connection.
      */
     interface Request {
         /** Returns null, and sends nothing, if the request cannot travel in a frame now. */
@@ -128,13 +130,19 @@ final class UnaryWindows {
         /** The waiting requests, oldest first. The thread that removes a request must send or complete it. */
         private final Set<WaitingCall> queue = new LinkedHashSet<>();
 
-        /** The number of the latest call. Invariant: it is at most {@link #MAX_UNCONFIRMED} above {@link #confirmed}. */
+        /**
+         * The sequence number of the most recently started call. It never exceeds {@link #confirmed} by more than
+         * {@link #MAX_UNCONFIRMED}.
+         */
         private long started;
 
-        /** The node has read the calls up to this number, or their connection has ended. */
+        /**
+         * The highest sequence number such that all calls up to it have been read by the node, or were sent on a
+         * connection that has ended.
+         */
         private long confirmed;
 
-        /** Whether a connection could not be made. The window then takes and sends no more requests. */
+        /** Whether connecting to the address has failed. If so, this window no longer accepts or sends requests. */
         private boolean failed;
 
         /** Whether a thread is sending the queued requests. No other thread starts a call meanwhile. */
@@ -168,8 +176,8 @@ final class UnaryWindows {
             try {
                 reply = request.sendUnary();
             } catch (IllegalArgumentException e) {
-                // Discard the window so that it never fills: every caller must learn immediately that the address is
-                // malformed.
+                // Discard the window, because it would otherwise fill up and queue later requests. Every caller must
+                // learn immediately that the address is malformed.
                 forget(address);
                 throw e;
             }
@@ -214,7 +222,10 @@ final class UnaryWindows {
             }
         }
 
-        /** Sends the requests that the window now allows, or a probe. Called after each change of the window. */
+        /**
+         * Sends as many queued requests as the window allows. If the window is full, sends a probe call, whose response
+         * will open the window. Called after each change of the window's state.
+         */
         void resume() {
             synchronized (windows) {
                 if (sending || !hasWork() || (probing && !hasRoom())) {
@@ -271,7 +282,8 @@ final class UnaryWindows {
             synchronized (windows) {
                 probing = true;
             }
-            // Even the probe's timeout opens the window, so that a very slow connection still carries requests.
+            // Treat the earlier calls as read even if the probe times out, so that a very slow connection still carries
+            // requests.
             CompletableFuture<?> unused = reply.whenComplete((bytes, failure) -> {
                 onCallEnded(earlierCalls, failure);
                 synchronized (windows) {
@@ -305,15 +317,18 @@ final class UnaryWindows {
          */
         private @Nullable Request unsent;
 
-        /** The outcome on the connection; null until the request has been passed to one. */
+        /** The future of the call that sends this request, or null while the request is still queued. */
         private volatile @Nullable CompletableFuture<byte[]> sent;
 
-        /** Whether {@link #send} has returned. Until then a reply may be delivered on its thread, which must not block. */
+        /**
+         * Whether {@link #send} has returned. Before that, the response may be delivered on the thread that runs
+         * {@code send}, which must not be blocked by callbacks.
+         */
         private volatile boolean handedOver;
 
         /**
-         * Whether the request was abandoned. Written before {@link #sent} is read, and read after {@link #sent} is
-         * written, so that at least one of the two threads cancels the call.
+         * Whether the request was abandoned. The abandoning thread writes this field and then reads {@link #sent}, and
+         * the sending thread does the reverse, so at least one of them cancels the call.
          */
         private volatile boolean givenUp;
 

@@ -42,13 +42,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Opens outgoing connections, and caches one gRPC channel per address. Thread-safe.
  *
- * <p>gRPC backs off for up to two minutes before it redials a failed address. To control retries themselves, users
- * {@linkplain #discard discard} a failed channel; the next user gets a new one, which dials immediately.
+ * <p>gRPC backs off for up to two minutes before it reconnects to a failed address. To avoid that delay, callers
+ * {@linkplain #discard discard} a failed channel. The next caller then gets a new channel, which connects immediately.
  */
 public final class Dialer {
     /**
-     * Starts calls in gRPC's root context. A node also works on the threads that deliver its messages, and a call
-     * started there would otherwise be cancelled together with the incoming call.
+     * Starts every call in gRPC's root context. A node may send messages from a thread that is serving an incoming
+     * call. Without this interceptor, the outgoing call would inherit the incoming call's context and be canceled with
+     * it.
      */
     private static final ClientInterceptor ROOT_CONTEXT = new ClientInterceptor() {
         @Override
@@ -84,10 +85,16 @@ public final class Dialer {
     private final int maxConnections;
     private final Map<String, ManagedChannel> byAddress = new LinkedHashMap<>(16, 0.75f, true);
 
-    /** Discarded channels that still have calls, and dedicated channels. */
+    /**
+     * The channels that are not in the cache but must be shut down on close: discarded channels that still have calls
+     * in progress, and channels from {@link #openChannel}.
+     */
     private final List<ManagedChannel> uncached = new ArrayList<>();
 
-    /** The actual IP addresses of members whose host names resolve elsewhere, by configured address. */
+    /**
+     * The IP addresses to connect to instead of resolving the host name, by configured address. There is an entry for
+     * each member whose host name resolves to a wrong IP address.
+     */
     private final Map<String, String> redirected = new HashMap<>();
 
     private volatile Consumer<String> onForget = address -> {};
@@ -104,9 +111,9 @@ public final class Dialer {
     }
 
     /**
-     * Returns a counter that changes when open connections may rely on a certificate authority that is no longer
-     * trusted, or soon will not be. A connection from an earlier generation must get no new traffic, so that nothing is
-     * lost when either end closes it.
+     * Returns a counter that increases whenever a trusted certificate authority is removed, or the issuer of this
+     * node's certificate changes. Connections that were opened at a lower value must not be used for new traffic,
+     * because either end may soon close them as untrusted.
      */
     public long generation() {
         return tls == null || tls.revocable == null ? 0 : tls.revocable.withdrawals() + tls.revocable.signerChanges();
@@ -168,8 +175,8 @@ public final class Dialer {
     }
 
     /**
-     * Sets the listener that {@link #forget} notifies. It lets the owner of frame connections, which are not cached
-     * here, drop them too.
+     * Sets the listener that {@link #forget} calls with the address. This class caches only gRPC channels, so the
+     * listener must close any frame connections to that address.
      */
     public void onForget(Consumer<String> listener) {
         onForget = listener;
@@ -189,7 +196,10 @@ public final class Dialer {
         return channel;
     }
 
-    /** Whether frame connections can be opened. Under TLS this needs credentials with readable certificates. */
+    /**
+     * Checks whether connections with Coracle's own framed protocol can be opened. With TLS, this requires credentials
+     * from which the certificates can be extracted.
+     */
     public boolean supportsFrames() {
         return tls != null || credentials instanceof InsecureChannelCredentials;
     }
@@ -208,7 +218,7 @@ public final class Dialer {
     }
 
     /**
-     * Connects a frame connection, which reports a failure to its receiver.
+     * Opens the socket of a frame connection. A failure to connect is reported to the connection's {@code Receiver}.
      *
      * @param named the configured address, which the peer's certificate must match
      */
@@ -286,8 +296,8 @@ public final class Dialer {
     }
 
     /**
-     * Creates a socket, or fails the connection attempt after {@link #close}. A slow name lookup can outlive the event loops,
-     * and Netty logs stack traces for a socket that it can no longer register.
+     * Creates a socket, or throws if this dialer has been closed. The check is needed because a slow name lookup can
+     * finish after the event loops have stopped, and Netty would then log a stack trace for the new socket.
      */
     private <S> S ifOpen(Supplier<S> socket) {
         if (closed) {

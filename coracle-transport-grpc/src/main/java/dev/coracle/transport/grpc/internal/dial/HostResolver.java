@@ -14,9 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves a host name for each connection attempt. The JVM may use its cache.
+ * A gRPC name resolver that looks up the host name for each connection attempt, subject to the JVM's DNS cache.
  *
- * <p>gRPC's own resolver logs a stack trace at every attempt for a name that it cannot resolve. This one passes on the
+ * <p>gRPC's default resolver logs a stack trace at every attempt if it cannot resolve a name. This resolver returns the
  * unresolved address instead, so that the attempt fails as it does for any unreachable host.
  */
 final class HostResolver extends NameResolver {
@@ -24,7 +24,10 @@ final class HostResolver extends NameResolver {
 
     private final HostPort address;
 
-    /** The host that is dialled; certificates are checked against {@link #address} in any case. */
+    /**
+     * The host name or IP address to connect to. The peer's certificate is checked against {@link #address}, even if
+     * that names a different host.
+     */
     private final String location;
 
     /** The latest look-up. gRPC calls a resolver from one thread at a time. */
@@ -38,9 +41,9 @@ final class HostResolver extends NameResolver {
     }
 
     /**
-     * Returns a builder for a channel to {@code address} that connects to {@code location}. The resolver is set only on
-     * this channel. In gRPC's global registry it could become the application's default, and would leak this class
-     * loader.
+     * Returns a builder for a channel that connects to {@code location} and expects the peer's certificate to match
+     * {@code address}. The name resolver is set only on this channel, because a globally registered resolver could
+     * become the application's default and would leak this class loader.
      */
     @SuppressWarnings("deprecation") // The only replacement for the deprecated method is the global registry.
     static NettyChannelBuilder channelTo(HostPort address, String location, ChannelCredentials credentials) {

@@ -16,9 +16,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Detects that a host name no longer resolves to the IP address of an existing connection. Requests do not name their
- * receiver, so another member of the same cluster that took over the IP address would otherwise serve them for as long
- * as the connection lasts. Thread-safe.
+ * Detects that a host name no longer resolves to the IP address of an existing connection, so that the connection can
+ * be replaced. This is needed because requests do not contain the receiver's node ID. If another member of the same
+ * cluster took over the IP address, that member would serve the requests unnoticed. Thread-safe.
  */
 public final class NameWatch {
     private static final long CHECK_SECONDS = 2;
@@ -36,7 +36,8 @@ public final class NameWatch {
     /**
      * Creates a monitor that schedules its checks on {@code timer}.
      *
-     * @param staysConnected whether requests go to an address without further calls of {@link #onReached}
+     * @param staysConnected tests whether an address has a long-lived connection, which must stay monitored even though
+     *     {@link #onReached} is not called for its requests
      */
     public NameWatch(ScheduledExecutorService timer, Dialer dialer, Predicate<String> staysConnected) {
         this(

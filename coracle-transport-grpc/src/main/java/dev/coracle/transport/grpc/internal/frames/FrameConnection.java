@@ -66,13 +66,16 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** The largest receive buffer that is reused between frames. */
     private static final int MAX_SPARE_BYTES = 2 << 20;
 
-    /** The most memory allocated for the first large frame before its body has actually arrived. */
+    /** The initial limit on the memory that is allocated for a frame's body before the body has arrived. */
     private static final int INITIAL_ALLOCATION_BYTES = 64 << 10;
 
     /** How long the peer has to close the connection after {@link #finish}. */
     private static final int LINGER_SECONDS = 10;
 
-    /** With this many bytes queued the connection is not ready, so messages stay in their own bounded queue. */
+    /**
+     * The size of the write queue, in bytes, at which the connection reports that it is not ready. Senders then keep
+     * further messages in their own bounded queues.
+     */
     private static final int READY_BYTES = 256 << 10;
 
     /** Receives the connection's events, on one thread at a time. */
@@ -80,7 +83,10 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         /** Delivers the next frame. Messages are delivered only as they are requested. */
         void onFrame(byte kind, byte[] bytes);
 
-        /** Offers a message whose buffer is reused after the call. If this returns false, {@link #onFrame} gets it. */
+        /**
+         * Offers a message to the receiver without copying it. The buffer is reused after this method returns. If this
+         * method returns false, the message is delivered through {@link #onFrame} instead.
+         */
         default boolean maybeRead(ByteBuffer message) {
             return false;
         }
@@ -99,8 +105,9 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     private final AtomicInteger requested = new AtomicInteger();
 
     /**
-     * Whether a received message may be waiting for {@link #request}. Set before {@link #requested} is read, and read
-     * after {@link #requested} is incremented.
+     * Whether a received message may be waiting for a call of {@link #request}. The event loop sets this flag before it
+     * reads {@link #requested}, and {@code request} reads the flag after incrementing that counter, so no wake-up is
+     * lost.
      */
     private volatile boolean awaitsDemand;
 
@@ -133,7 +140,10 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** A buffer that the receiver has finished with. It is reused for the next frame body that fits. */
     private byte[] spare = {};
 
-    /** The most memory allocated in advance for a body. Grows to the largest frame received. */
+    /**
+     * The maximum memory that is allocated for a frame's body before the body has arrived. The limit grows to the size
+     * of the largest frame received so far.
+     */
     private int allocationLimit = INITIAL_ALLOCATION_BYTES;
 
     private final ArrayDeque<Frame> undelivered = new ArrayDeque<>();
@@ -274,7 +284,8 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
      * event loop, which then releases the payload.
      */
     private boolean write(int size, Consumer<ByteBuffer> content, Payload payload) {
-        // Only large frames use pooled memory, whose thread-local caches must not be left on the caller's thread.
+        // Write a large frame on a helper thread if needed. Large frames use Netty's pooled memory, which would leave
+        // thread-local caches on the application's thread.
         return size > MAX_REUSED_BYTES
                 ? CallerThreads.call(() -> writeOrQueue(size, content, payload))
                 : writeOrQueue(size, content, payload);
@@ -306,7 +317,8 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
                     ? Unpooled.copiedBuffer(bytes)
                     : pooled.retainedSlice(bytes.position(), bytes.remaining());
             queuedBytes.addAndGet(rest.readableBytes());
-            // Queue it even on the event loop, where a direct write would overtake those queued by other threads.
+            // Queue the write even if this thread is the event loop, because a direct write would overtake the writes
+            // that other threads have queued.
             if (!onEventLoop(channel, () -> writeRest(channel, rest, payload))) {
                 rest.release();
             }
@@ -333,8 +345,8 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
             if (done.isSuccess()) {
                 written(length);
             } else {
-                // Netty keeps the socket open if it only lacks direct memory. It must be closed before the next queued
-                // write, whose bytes the receiver would take for the rest of this frame.
+                // Close the socket explicitly, because Netty keeps it open if a write failed only for lack of direct
+                // memory. Otherwise the receiver would read the next queued write as the rest of this frame.
                 close();
                 var unused = channel.close();
             }

@@ -27,8 +27,9 @@ import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS for a {@link FrameConnection}, with the same certificates as gRPC. The client announces frames through ALPN (RFC
- * 7301). The server looks for that before it starts the handshake, because gRPC performs its own.
+ * Provides TLS for a {@link FrameConnection}, with the same certificates that gRPC uses. A client selects the frame
+ * protocol through ALPN (RFC 7301). The server searches the ClientHello for that protocol before it starts a TLS
+ * handshake, because gRPC connections must be left to gRPC's own TLS handler.
  */
 public final class FrameTls {
     private static final String PROTOCOL = "coracle";
@@ -51,7 +52,10 @@ public final class FrameTls {
         revocable = trusted != null && trusted.get(0) instanceof RevocableTrust trust ? trust : null;
     }
 
-    /** Returns the server's TLS, or null unless these are TLS credentials that can be read. */
+    /**
+     * Creates the server-side TLS configuration. Returns null if the credentials do not use TLS, or if their
+     * certificates and keys cannot be extracted.
+     */
     public static @Nullable FrameTls of(ServerCredentials credentials) {
         if (!(credentials instanceof TlsServerCredentials tls)
                 || !tls.incomprehensible(EnumSet.of(
@@ -76,7 +80,10 @@ public final class FrameTls {
         }
     }
 
-    /** Returns the client's TLS, or null unless these are TLS credentials that can be read. */
+    /**
+     * Creates the client-side TLS configuration. Returns null if the credentials do not use TLS, or if their
+     * certificates and keys cannot be extracted.
+     */
     public static @Nullable FrameTls of(ChannelCredentials credentials) {
         if (!(credentials instanceof TlsChannelCredentials tls)
                 || !tls.incomprehensible(EnumSet.of(
@@ -121,7 +128,7 @@ public final class FrameTls {
                 && in.readableBytes() >= RECORD_HEAD_BYTES + in.getUnsignedShort(in.readerIndex() + LENGTH_OFFSET);
     }
 
-    /** Whether a ClientHello announces frames. */
+    /** Checks whether a TLS ClientHello requests Coracle's frame protocol through ALPN. */
     public static boolean isAnnouncedIn(ByteBuf hello) {
         return ByteBufUtil.indexOf(Unpooled.wrappedBuffer(EXTENSION), hello) >= 0;
     }

@@ -140,7 +140,8 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
         }
         InetAddress stated = location;
         InetAddress source = remote.getAddress();
-        // Another machine's loopback address would lead to this machine.
+        // Ignore a loopback address that a remote caller announced, because connecting to it would reach this machine
+        // instead of the caller.
         return stated == null || (stated.isLoopbackAddress() && !source.isLoopbackAddress()) ? source : stated;
     }
 

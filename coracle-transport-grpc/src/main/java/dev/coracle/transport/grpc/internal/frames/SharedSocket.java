@@ -25,7 +25,10 @@ public final class SharedSocket extends NioSocketChannel {
         useLargeReadBuffers();
     }
 
-    /** By default Netty shrinks the buffer after small messages, so that the next larger message needs two reads. */
+    /**
+     * Sets a larger minimum size for the read buffer. By default, Netty shrinks the buffer after small messages, and
+     * the next large message then needs two reads.
+     */
     private void useLargeReadBuffers() {
         config().setRecvByteBufAllocator(
                         new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, MIN_READ_BYTES, MAX_READ_BYTES));

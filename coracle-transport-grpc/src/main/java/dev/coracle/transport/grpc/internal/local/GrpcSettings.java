@@ -36,7 +36,7 @@ public final class GrpcSettings extends TransportSettings {
     public long incarnation;
     public Dialect dialect = Dialect.NATIVE;
 
-    @SuppressWarnings("NullAway.Init") // check() refuses null.
+    @SuppressWarnings("NullAway.Init") // Never null once the settings are built, because check() rejects null.
     public RandomSource random;
 
     public ServerCredentials serverCredentials = InsecureServerCredentials.create();

@@ -12,8 +12,8 @@ public final class LocalGroup {
     public static final long ROOT = 0;
 
     /**
-     * The group's ID in messages between hosts. The group's node and snapshot store use {@link GrpcSettings#group}
-     * instead.
+     * The ID that identifies this group in messages between hosts. In calls to the group's own node and snapshot store,
+     * the transport passes {@link GrpcSettings#group} instead of this ID.
      */
     public final long id;
 

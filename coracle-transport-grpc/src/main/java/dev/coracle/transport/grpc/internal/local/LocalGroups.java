@@ -29,9 +29,9 @@ public final class LocalGroups {
     }
 
     /**
-     * Adds a group. After {@link #close}, it is closed from the start.
+     * Adds a group. If {@link #close} has already been called, the new group's inbox is closed immediately.
      *
-     * @throws IllegalArgumentException if an id is in use, or the member belongs to another host
+     * @throws IllegalArgumentException if the group ID or cluster ID is in use, or the member belongs to another host
      */
     public synchronized LocalGroup attach(
             long id, long member, long clusterId, SnapshotStore snapshots, CallHandler callHandler) {

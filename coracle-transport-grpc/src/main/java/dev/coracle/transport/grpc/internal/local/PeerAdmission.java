@@ -42,7 +42,10 @@ public final class PeerAdmission {
         removed.remove(node);
     }
 
-    /** Checks a handshake. If it is accepted, its connection counts as a member's for the port's limits. */
+    /**
+     * Checks a peer's handshake. If the handshake is accepted, the connection is from then on subject to the port's
+     * limits for cluster members instead of those for clients.
+     */
     public Verdict checkHandshake(Handshake handshake, Attributes attributes) {
         Verdict verdict = verdictFor(handshake, AcceptedConnection.describe(attributes));
         AcceptedConnection caller = attributes.get(AcceptedConnection.KEY);
@@ -82,8 +85,8 @@ public final class PeerAdmission {
         if (!kind.isAccepted()) {
             return kind;
         }
-        // Check this before the receiver's id: a member that was removed while it was down may find other nodes at the
-        // old addresses.
+        // Check for a removed caller before checking the receiver's ID. A member that was removed while it was down may
+        // find different nodes at the addresses that it knows, and must still learn that it was removed.
         Verdict verdict = checkNotRemoved(handshake.node());
         if (!verdict.isAccepted()) {
             return verdict;

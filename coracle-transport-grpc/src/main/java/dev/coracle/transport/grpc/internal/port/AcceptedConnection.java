@@ -7,7 +7,10 @@ import io.grpc.Grpc;
 
 /** An incoming connection, with its share of the port's limits. */
 public record AcceptedConnection(AcceptedSocket socket, ConnectionLimit.Place place, PendingReplies replies) {
-    /** The key in a call's attributes. It is absent if the connection was closed before gRPC was ready. */
+    /**
+     * The key under which a gRPC call's attributes contain its connection. The attribute is absent if the connection
+     * was closed before gRPC had set it up.
+     */
     public static final Attributes.Key<AcceptedConnection> KEY = Attributes.Key.create("coracle-visitor");
 
     /** The remote address and TLS session in the attributes of a call. */

@@ -68,8 +68,9 @@ public final class AcceptedConnections extends ServerTransportFilter {
     }
 
     /**
-     * Closes the sockets that remain after all threads have ended: those being handed to another channel, or to a
-     * thread that was terminating. Their callers would otherwise keep waiting, even if a new node listens on this port.
+     * Closes the sockets that are still open after all network threads have ended, such as sockets that were being
+     * handed over to gRPC. Their callers would otherwise keep waiting, even after a new node starts to listen on this
+     * port.
      */
     public void close() {
         open.values().forEach(caller -> caller.socket().close());

@@ -17,7 +17,8 @@ final class AcceptedSocket {
     final SocketChannel raw;
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
-    // attach and abort each write one of these and then read the other, so at least one of them closes the channel.
+    // attach() writes "owner" and then reads "aborted", and abort() does the reverse. If they race, at least one of
+    // them therefore closes the channel.
     private volatile @Nullable Channel owner;
     private volatile boolean aborted;
 

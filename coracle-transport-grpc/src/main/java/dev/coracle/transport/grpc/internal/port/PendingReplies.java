@@ -16,15 +16,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accounts for the replies queued on one connection, and postpones queries whose replies would pile up behind them.
- * Thread-safe; queries are never called under its lock.
+ * Tracks the memory of the responses that are waiting to be written to one connection. If too much is waiting, the
+ * response to a read-only query is discarded, and the query is run again later. Thread-safe; no method of a query is
+ * called while the lock is held.
  */
 public final class PendingReplies {
     /** Queries are postponed while this many bytes are queued on their connection. */
     private static final int WINDOW_BYTES = 4 << 20;
 
     /**
-     * A connection is closed if it holds memory from a full pool for this long without finishing sending a response.
+     * The time after which a connection is closed if it has not finished sending any response, while the memory pool
+     * that its responses use is full.
      */
     private static final long STALL_SECONDS = 10;
 
@@ -48,8 +50,8 @@ public final class PendingReplies {
     private long bytes;
 
     /**
-     * The postponed queries, with the sizes of their discarded responses. Non-empty only while bytes are queued or a
-     * query is being retried; the queries resume when either ends. Letting the connection drain first keeps them from
+     * The postponed queries, each with the size of its discarded response. A query is run again when the connection's
+     * queued responses have been written and the previous retry has finished. This order keeps postponed queries from
      * starving the caller's other requests.
      */
     private final Map<Query, Integer> postponed = new LinkedHashMap<>();
@@ -59,7 +61,10 @@ public final class PendingReplies {
     /** The deadline timers of the queries that were postponed and are not yet complete. */
     private final Map<Query, Future<?>> deadlines = new HashMap<>();
 
-    /** The pool that was too full for a command's result; null again once it has capacity. */
+    /**
+     * The memory pool that was full when a command's response had to be dropped, or null if there is none or the pool
+     * has capacity again.
+     */
     private volatile @Nullable Pool exhausted;
 
     private long sentReplies;
@@ -107,10 +112,13 @@ public final class PendingReplies {
         return pool != null;
     }
 
-    /** Postpones a query if too much is queued ahead of its reply. If so, call {@link #ended} when it completes. */
+    /**
+     * Postpones a query if too many bytes are already queued on the connection, and returns true if it did. In that
+     * case the caller must call {@link #ended} when the query completes.
+     */
     public synchronized boolean maybePostpone(Query query, int sizeBytes, boolean reserved, Duration timeout) {
         boolean overtakes = !postponed.isEmpty() && !retrying.contains(query);
-        // The second half of a pool is reserved for connections with nothing queued.
+        // Once the memory pool is half full, only connections without queued responses may take more of it.
         boolean congested =
                 bytes >= WINDOW_BYTES || budget.poolFor(sizeBytes, reserved).isHalfFull();
         if (bytes == 0 || !(overtakes || congested)) {

@@ -37,12 +37,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the first bytes of each connection and hands it to gRPC or to a {@link FramedService}. Other connections, such
- * as those of port scanners or other protocols, are closed. gRPC would log a stack trace for each of them; this class
- * warns once per host and reason (see {@link LoggedHosts}).
+ * Reads the first bytes of each incoming connection, and hands the connection to gRPC or to a {@link FramedService}.
+ * Connections with any other protocol, such as those of port scanners, are closed with one warning per host and reason
+ * (see {@link LoggedHosts}), whereas gRPC would log a stack trace for each.
  *
- * <p>gRPC gets a new channel around the same socket, which replays the bytes already read. It would close the original
- * channel if that did not begin as expected, even without having seen those bytes.
+ * <p>For gRPC, the socket is wrapped in a new Netty channel that replays the bytes already read. The original channel
+ * cannot be used, because gRPC would not see the start of the connection and would close it.
  */
 public final class ProtocolDetector {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
@@ -137,8 +137,8 @@ public final class ProtocolDetector {
 
     private NioSocketChannel replaying(ByteBuf consumed, NioServerSocketChannel server, AcceptedSocket socket) {
         NioSocketChannel fresh = new NioSocketChannel(server, socket.raw);
-        // gRPC keeps slices of the buffer in which consecutive reads accumulate. With Netty's defaults, 16 KiB of an
-        // incomplete request can keep a mebibyte alive, which the RequestBudget does not see.
+        // Use small, fixed read buffers, because gRPC retains slices of them. With Netty's default buffers, 16 KiB of
+        // an incomplete request can retain 1 MiB of memory that RequestBudget does not count.
         fresh.config().setRecvByteBufAllocator(new FixedRecvByteBufAllocator(GRPC_READ_BYTES).maxMessagesPerRead(1));
         fresh.pipeline().addLast(new ChannelInboundHandlerAdapter() {
             @Override
@@ -266,7 +266,8 @@ public final class ProtocolDetector {
                     caller.place().spoke();
                     if (matchesPrefix(in, FrameConnection.CALLS)
                             && !caller.place().admitClient(false)) {
-                        // The caller falls back to gRPC, where it may already have an admitted connection.
+                        // Close the connection. The caller then falls back to gRPC, for which it may already have an
+                        // accepted connection.
                         in.skipBytes(in.readableBytes());
                         ChannelFuture unused = channel.close();
                         return;

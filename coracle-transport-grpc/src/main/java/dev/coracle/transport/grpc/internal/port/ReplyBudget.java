@@ -25,7 +25,10 @@ public final class ReplyBudget {
         reservedSmall = new Pool(maxBytes / 4);
     }
 
-    /** The pool for a reply; {@code reserved} if its request may use the capacity reserved for members. */
+    /**
+     * Returns the memory pool for a response of the given size. {@code reserved} selects the pools that are reserved
+     * for cluster members.
+     */
     Pool poolFor(int sizeBytes, boolean reserved) {
         if (sizeBytes <= SMALL_BYTES) {
             return reserved ? reservedSmall : small;

@@ -8,8 +8,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory of requests until their calls end. As a tracer, it counts the bytes of gRPC calls as they arrive,
- * because gRPC buffers the incomplete messages of all calls at once. Thread-safe.
+ * Limits the total memory of incoming requests, from their arrival until their calls end. This class is also a gRPC
+ * stream tracer, so that it can count the bytes of requests that have arrived only partly. gRPC buffers such requests
+ * for all calls concurrently. Thread-safe.
  */
 public final class RequestBudget extends ServerStreamTracer.Factory {
     /** The default budget. All transports in the process share it, because they share the heap. */
@@ -34,7 +35,8 @@ public final class RequestBudget extends ServerStreamTracer.Factory {
     }
 
     /**
-     * Counts bytes that have arrived, and returns whether their request may proceed. They must be released either way.
+     * Adds newly arrived bytes to the memory usage, and returns whether their request may proceed. The caller must
+     * release the bytes later, even if this method returns false.
      *
      * @param requestBytes the size of the request so far
      */
@@ -56,7 +58,10 @@ public final class RequestBudget extends ServerStreamTracer.Factory {
         usedBytes.addAndGet(-bytes);
     }
 
-    /** Starts counting the bytes of the current call. {@code refuse} runs at most once, on the call's event loop. */
+    /**
+     * Starts charging the current gRPC call's incoming bytes to the budget. If the budget is exceeded, {@code refuse}
+     * runs once, on the call's event loop.
+     */
     public static void limitCurrentCall(Runnable refuse) {
         ACCOUNT.get().refuse = refuse;
     }

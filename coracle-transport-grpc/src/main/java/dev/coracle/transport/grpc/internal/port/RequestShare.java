@@ -3,11 +3,13 @@ package dev.coracle.transport.grpc.internal.port;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits one group's share of a host's pending requests, so that a flooded group cannot starve the others. Thread-safe.
+ * Limits how many of a host's pending requests may belong to one Raft group, so that a flooded group cannot starve the
+ * others. Thread-safe.
  *
- * <p>An eighth of the host's limit is a reserve. A group may hold six times the free capacity outside the reserve, so a
- * single group can get three quarters of the limit. A group may always hold 1/32 of all free capacity. Groups that are
- * flooded one after another therefore leave most of the reserve to the others.
+ * <p>An eighth of the host's limit is set aside as a reserve. A group may use up to six times as much as is still free
+ * outside the reserve, which lets a single busy group reach three quarters of the host's limit. Regardless of that
+ * rule, a group may use 1/32 of the total free capacity. Most of the reserve therefore stays available even if several
+ * groups are flooded.
  */
 public final class RequestShare {
     private static final int HELD_PER_FREE = 6;

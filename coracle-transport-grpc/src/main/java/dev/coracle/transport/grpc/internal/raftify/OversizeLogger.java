@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the setting responsible when gRPC rejects an oversized message. gRPC rejects it before buffering it, and reports
- * both the size and the limit to the sender.
+ * Logs which setting must be raised when gRPC rejects a message as too large. gRPC itself rejects such a message before
+ * buffering it, and reports the size and the limit to the sender.
  */
 public final class OversizeLogger extends ServerStreamTracer.Factory {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);

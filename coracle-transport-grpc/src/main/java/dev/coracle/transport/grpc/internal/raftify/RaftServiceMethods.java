@@ -39,7 +39,8 @@ public final class RaftServiceMethods {
     public static final GrpcMethods.Method SEND_MESSAGE = unary("SendMessage");
 
     /**
-     * {@link #SEND_MESSAGE} declared as a stream: the bytes are the same, but gRPC reports readiness only for streams.
+     * The {@link #SEND_MESSAGE} method, declared as a streaming call. The bytes on the wire are the same, but gRPC
+     * reports when a call is ready for writing only if it is a streaming call.
      */
     static final GrpcMethods.Method SEND_WHEN_READY =
             new GrpcMethods.Method(SERVICE, "SendMessage", MethodDescriptor.MethodType.CLIENT_STREAMING);

@@ -79,8 +79,9 @@ public final class RaftifySnapshot extends OutgoingSnapshot {
     }
 
     /**
-     * Writes the message only once the call is connected. An earlier message would be serialised later by gRPC itself,
-     * and a read error at that point would leave the call hanging.
+     * One attempt to send the snapshot, which writes the message only after the call is connected. If the message were
+     * written earlier, gRPC would buffer it and serialize it later, and an error in reading the snapshot at that point
+     * would leave the call hanging.
      */
     private final class Attempt extends ClientCall.Listener<byte[]> {
         private final SnapshotPayload payload;

@@ -223,7 +223,8 @@ public final class TransportServer {
             if (method.equals(RaftServiceMethods.SEND_MESSAGE.server.getFullMethodName())) {
                 return threads.control;
             }
-            // Not all queued calls are counted, so blocked handlers would let the queue grow without bound.
+            // Refuse the call if the handlers' queue is too long. The limit on pending requests does not cover all
+            // queued calls, so blocked handlers could otherwise let the queue grow without bound.
             if (threads.handlers.getQueue().size() > Math.max(config.maxCalls, MIN_QUEUED_CALLS)) {
                 metadata.put(RequestDispatcher.BUSY, "1");
                 return Runnable::run;

@@ -68,8 +68,9 @@ final class IncomingSnapshot {
     private volatile boolean wasAttached;
 
     /**
-     * Whether the current connection has sent its last chunk. The acknowledgement waits for that, because the sender
-     * takes the first reply of a connection for the receiver's position, and fails if the call closes while it sends.
+     * Whether the sender has sent its last chunk on the current connection. The final acknowledgment must wait for that
+     * chunk, even if the snapshot is already stored. The sender interprets the first response on a connection as the
+     * position to resume from, and fails if the call closes while it is still sending.
      */
     private boolean lastChunkReceived;
 

@@ -14,15 +14,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots being received or waiting to be resumed: at most one per group and sender, and a limited number in
- * total. A waiting transfer is evicted by a snapshot of its group that is at least as new, or by any snapshot when the
- * limit is reached.
+ * The snapshot transfers that this node is receiving, or that are interrupted and waiting to resume. There is at most
+ * one transfer per Raft group and sender, and the total number is limited. An interrupted transfer is discarded when a
+ * snapshot of its group arrives that is at least as new, or when the limit is reached and any other snapshot arrives.
  *
- * <p>Invariant: all transfers of a group belong to one term. The node would ignore the snapshot of an earlier leader,
+ * <p>All transfers of one group belong to the same term, because the node would ignore an earlier leader's snapshot,
  * and the disk may have space for only one.
  *
- * <p>A newly joined host receives snapshots of many groups from several hosts concurrently, so it queues connections
- * that exceed the limit. If it refused them, the sender whose transfer had just ended would always get the free slot.
+ * <p>A multi-group host queues the connections that exceed the limit, so that senders are served in order. If it
+ * refused them, the sender whose transfer had just ended would always be first to start another.
  */
 public final class IncomingSnapshots {
     /** The transfer to which a connection was attached, and its progress at that time. */
@@ -34,7 +34,9 @@ public final class IncomingSnapshots {
      */
     private static final int MAX_QUEUED = 64;
 
-    /** How long an interrupted transfer keeps its slot before a queued connection may take it. */
+    /**
+     * How long an interrupted transfer may wait for its sender to reconnect before a queued connection may replace it.
+     */
     private static final long RESUME_GRACE_MILLIS = 2_000;
 
     private final GrpcSettings config;
@@ -146,8 +148,8 @@ public final class IncomingSnapshots {
     }
 
     /**
-     * Handles a broken connection. If it held a transfer slot, a queued connection gets the slot unless the sender
-     * reconnects in time.
+     * Handles a broken connection. If the connection had an active transfer and its sender does not reconnect in time,
+     * a queued connection may start its transfer instead.
      */
     synchronized void onCancel(SnapshotReceiver source) {
         if (!queued.remove(source)) {
@@ -161,7 +163,10 @@ public final class IncomingSnapshots {
         }
     }
 
-    /** Retries all queued connections. Connections that find no free slot are queued again in the same order. */
+    /**
+     * Tries again to start the transfers of all queued connections. Connections that still exceed the limit on
+     * concurrent transfers are queued again in the same order.
+     */
     private void retryQueued() {
         List<SnapshotReceiver> all;
         synchronized (this) {

@@ -70,7 +70,10 @@ public abstract class OutgoingSnapshot {
         onEnd = callback;
     }
 
-    /** Starts an attempt on a new connection, whose end must end or pause the transfer. May block on the disk. */
+    /**
+     * Starts an attempt to send the snapshot on a new connection. When that connection ends, the implementation must
+     * either end the transfer or pause it for a retry. May block on disk I/O.
+     */
     protected abstract void send(SnapshotStore.Source from, String target);
 
     /** Cancels the current connection, if there is one. */
@@ -127,8 +130,8 @@ public abstract class OutgoingSnapshot {
         } catch (StorageException e) {
             String failure = "the snapshot could not be opened: " + e.getMessage();
             if (config.host && wasQueued) {
-                // A newer snapshot has probably replaced this one. Fail without a backoff, which would let the queued
-                // transfers go stale too.
+                // A newer snapshot has probably replaced this one. Fail immediately, because during a backoff the
+                // snapshots of the queued transfers could be replaced too.
                 end(failure);
             } else {
                 endAfterPause(failure);

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Schedules outgoing snapshot transfers, at most one per group and peer. A limited number run concurrently, and the
- * others are queued. The next to start is the oldest transfer to a node with the fewest running transfers, so that a
- * slow host cannot occupy all slots.
+ * Schedules outgoing snapshot transfers, at most one per Raft group and peer. A limited number run concurrently, and
+ * the others are queued. Queued transfers to the nodes with the fewest running transfers start first, oldest first, so
+ * that one slow host cannot block the transfers to all others.
  */
 public final class OutgoingSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);

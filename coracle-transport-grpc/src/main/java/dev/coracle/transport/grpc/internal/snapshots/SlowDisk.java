@@ -3,8 +3,8 @@ package dev.coracle.transport.grpc.internal.snapshots;
 import java.time.Duration;
 
 /**
- * Extends transfer timeouts to allow for a slow disk. An older peer sends nothing while it reads or syncs a whole
- * snapshot.
+ * Extends the timeouts of snapshot transfers to allow for a slow disk. This is needed because a peer that runs an older
+ * release sends nothing while it reads or syncs a whole snapshot.
  */
 final class SlowDisk {
     private static final long BYTES_PER_SECOND = 4 << 20;

@@ -47,12 +47,16 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     /** Whether the call is closed. Replies and the final status are sent under the lock. */
     private volatile boolean ended;
 
-    /** Whether the sender has been told that partial data exists here, and has sent no chunk since. */
+    /**
+     * Whether the transfer is being resumed: this node has told the sender how much data it already has, and the sender
+     * has not sent a chunk since.
+     */
     private volatile boolean resuming;
 
     private boolean headersSent;
 
-    // Written by gRPC's callbacks, which run sequentially, or by a retry, during which no message is requested.
+    // Written by gRPC's callbacks, which run one at a time, and by retry(). These cannot overlap, because no message is
+    // requested while the connection waits for a retry.
     private volatile @Nullable SnapshotHead head;
     private volatile @Nullable IncomingSnapshot snapshot;
 
@@ -77,7 +81,8 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
             Status stall = Status.DEADLINE_EXCEEDED.withDescription("no progress for " + limit.toMillis() + " ms");
             IncomingSnapshot transfer = snapshot;
             if (resuming && transfer != null) {
-                // The next attempt to resume would take as long, so it must start from the beginning.
+                // Discard the partial data, so that the next attempt starts from the beginning. Another attempt to
+                // resume would time out in the same way.
                 resources.disk().execute(() -> {
                     transfer.dropIfPartial(this);
                     fail(stall);
@@ -118,7 +123,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         });
     }
 
-    /** Tries again to get a transfer slot for this queued connection. */
+    /** Tries again to start this connection's transfer, which was queued because too many transfers were running. */
     void retry() {
         if (!ended) {
             guarded(() -> attach(Objects.requireNonNull(head)));
@@ -149,8 +154,9 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     }
 
     /**
-     * Reports a storage failure. Only a failure in the root group goes to the listener, which stops the whole process.
-     * In any other group, only the transfer fails.
+     * Reports a storage failure. If the snapshot belongs to the host's root group (or to a single member's only group),
+     * the transport's listener is notified and stops the whole process. For any other Raft group, only this transfer
+     * fails.
      */
     private void storageFailed(StorageException failure) {
         SnapshotHead opened = head;
@@ -194,12 +200,13 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         }
         snapshot = begin.snapshot();
         resuming = begin.held().heldBytes() > 0;
-        // Extend the timeout, because an older sender sends nothing while it rereads the data that this node already
-        // has.
+        // Extend the timeout, because a sender of an older release sends nothing while it rereads the data that this
+        // node already has.
         watchAnew(SlowDisk.allowFor(begin.held().heldBytes(), config.snapshotStallTimeout));
         send(begin.held());
         if (ended) {
-            // The call may have ended during a retry, before there was anything to release.
+            // The call may have ended while retry() was running, before the transfer was attached. In that case the
+            // transfer must be released here.
             release(false);
         } else {
             call.request(1);

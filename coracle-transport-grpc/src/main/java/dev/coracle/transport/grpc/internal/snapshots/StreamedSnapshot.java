@@ -35,10 +35,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a snapshot in chunks to a Coracle node: over a {@link FrameConnection} if the node is known to accept one,
- * otherwise over gRPC. Chunks are read from the store as the connection becomes writable. If the connection fails, a
- * new one resumes at the receiver's position, provided that the receiver's data is a prefix of this snapshot. To check
- * that, the sender reads the prefix again, and meanwhile sends empty chunks so that the receiver keeps waiting.
+ * Sends a snapshot in chunks to a Coracle node. It uses a {@link FrameConnection} if the node is known to accept one,
+ * and gRPC otherwise. Chunks are read from the snapshot store as the connection becomes writable.
+ *
+ * <p>If the connection fails, the transfer resumes on a new connection, after the data that the receiver already has.
+ * The sender first rereads that part of the snapshot to compare checksums. Meanwhile it sends empty chunks, so that the
+ * receiver does not time out.
  */
 public final class StreamedSnapshot extends OutgoingSnapshot {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
@@ -61,7 +63,10 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
      */
     private @Nullable SnapshotReader reader;
 
-    /** The receiver's position at the start of the last accepted attempt. */
+    /**
+     * The number of bytes that the receiver already had at the start of the last attempt that it accepted, or -1 if it
+     * has accepted none.
+     */
     private long heldBytes = -1;
 
     /** Whether the last frame connection got no reply. Retries then use gRPC. */
@@ -218,7 +223,10 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         };
     }
 
-    /** One connection. Its callbacks run sequentially; the lock guards against tasks that resume sending later. */
+    /**
+     * One attempt to send the snapshot, on one connection. Its gRPC callbacks run one at a time, but a lock is still
+     * needed because scheduled tasks also continue the sending.
+     */
     private final class Attempt extends ClientCall.Listener<byte[]> {
         private final SnapshotReader source;
         private final String target;
@@ -303,8 +311,8 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         }
 
         /**
-         * Reads the next chunk of the prefix that the receiver already has. At the end of the prefix, rewinds to the
-         * start if the receiver's data does not match this snapshot.
+         * Reads the next chunk of the part of the snapshot that the receiver already has, in order to compute that
+         * part's checksum. If the final checksum differs from the receiver's, the transfer restarts from the beginning.
          */
         private void checkNext(SnapshotReply held) throws IOException {
             if (source.position() < held.heldBytes()) {
@@ -330,7 +338,8 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         }
 
         private void failed(Exception failure) {
-            // After a stall the exception comes from sending on the cancelled call, not from reading.
+            // If the transfer has stalled, this exception was caused by sending on the canceled call, so do not report
+            // it as a read error.
             if (stallReason == null) {
                 cancel("the snapshot could not be read: " + failure);
             }
@@ -362,7 +371,10 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
                     && call.isReady();
         }
 
-        /** Asks the throttle for the next chunk. If it has to wait, {@link #onPermit} resumes sending. */
+        /**
+         * Asks the bandwidth limiter for permission to send the next chunk, and returns whether it was granted. If not,
+         * {@link #onPermit} resumes sending later.
+         */
         private boolean maybeAcquirePermit() {
             long next = Math.min(config.chunkBytes, source.size() - source.position());
             if (!awaitingPermit && !hasPermit) {
@@ -385,7 +397,8 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
 
         private void sendNext() throws IOException {
             long before = source.position();
-            // A frame connection has encoded a chunk when sendMessage returns. gRPC may do that later.
+            // The chunk's buffer may be reused only on a frame connection (channel == null), which encodes the chunk
+            // before sendMessage returns. gRPC may encode it later.
             ByteBuffer piece = source.read(source.size(), channel == null);
             if (piece.hasRemaining()) {
                 call.sendMessage(Payload.of(SnapshotChunk.CODEC, SnapshotChunk.of(before, piece)));

@@ -16,35 +16,43 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host's send queue to another host, with a separate FIFO lane for each group. A lane rejects items once it holds a
- * quarter of the link's limits, or once the link is full. A nearly empty lane is exempt from both limits and is served
- * first, so that flooded groups neither displace nor delay other groups' heartbeats. The longer lanes are served
- * round-robin.
+ * The send queue from one multi-group host to another. Each Raft group has its own FIFO queue, called a lane, and the
+ * lanes are served round-robin.
  *
- * <p>Thread-safe. Nodes are called without the lock, since they may do work on the calling thread.
+ * <p>A lane rejects items when it has reached a quarter of the configured queue limits, or when all lanes together have
+ * reached those limits. A nearly empty lane is exempt from the limits and is served first, so that flooded groups
+ * neither displace nor delay the heartbeats of other groups.
+ *
+ * <p>Thread-safe. The groups' nodes are called without holding the lock, because they may do work on the calling
+ * thread.
  */
 public final class GroupQueues implements SendQueue {
-    /** A lane up to this size is nearly empty. */
+    /**
+     * The size in bytes up to which one group's queue (lane) is exempt from the queue limits and is served before the
+     * longer queues.
+     */
     private static final int SMALL_LANE_BYTES = 4 << 10;
 
-    /** The number of bytes after which the next group's lane is served. */
+    /** The number of bytes that are taken from one group's queue (lane) before the next group is served. */
     private static final int TURN_BYTES = 64 << 10;
 
     /**
-     * The size at which a frame is closed, after the current lane has been served. Frames are kept small because later
-     * messages cannot overtake them.
+     * The size in bytes above which no further group's messages are added to a frame. Frames are kept small because an
+     * urgent message, such as a heartbeat, must wait for the frames ahead of it.
      */
     private static final int FRAME_BYTES = 256 << 10;
 
     private static final int LANES_PER_LIMIT = 4;
 
-    /** The items of one group. Guarded by the lock of the queues. */
+    /** The queued items of one Raft group. Guarded by the lock of the enclosing {@code GroupQueues}. */
     private static final class Lane {
         final LocalGroup group;
         final ArrayDeque<Queued> items = new ArrayDeque<>(2);
         long bytes;
 
-        /** The group's member on the other host: the receiver of its latest item. */
+        /**
+         * The ID of the group's member on the remote host, taken from the receiver of the most recently queued item.
+         */
         long peer;
 
         /**
@@ -68,7 +76,7 @@ public final class GroupQueues implements SendQueue {
     private final ArrayDeque<Lane> fresh = new ArrayDeque<>();
     private final ArrayDeque<Lane> takingTurns = new ArrayDeque<>();
 
-    // The sums over all lanes.
+    // The total size and the total number of the queued items of all groups.
     private long bytes;
     private int items;
 
@@ -103,8 +111,8 @@ public final class GroupQueues implements SendQueue {
     }
 
     /**
-     * Returns a group's lane, creating it if necessary. Returns null for a closed group, because {@link #forget} would
-     * never be called to remove its lane.
+     * Returns the queue (lane) of a group, and creates it if necessary. Returns null if the group is closed, because
+     * nothing would ever remove a lane that was created after the group's {@link #forget} call.
      */
     private @Nullable Lane laneOf(LocalGroup group, long peer) {
         if (group.inbox.isClosed()) {
@@ -116,8 +124,8 @@ public final class GroupQueues implements SendQueue {
     }
 
     /**
-     * Checks whether a lane may accept an item. Only items already queued count against the limits, so that a message
-     * of any size can be sent.
+     * Checks whether a group's queue (lane) may accept an item. The limits are compared with the items already queued,
+     * without the new item, so that even a message larger than the limits can be sent.
      */
     private boolean hasRoom(Lane lane, Queued item) {
         return lane.bytes + item.frameBytes() <= SMALL_LANE_BYTES
@@ -261,14 +269,17 @@ public final class GroupQueues implements SendQueue {
 
         int count;
 
-        /** Whether an item did not fit. */
+        /** Whether the frame is full, because an item did not fit into it. */
         boolean full;
 
         boolean hasRoom() {
             return !full && size < FRAME_BYTES;
         }
 
-        /** Counts an item if it fits. The first always does, because the link queues no larger messages. */
+        /**
+         * Adds an item to the frame's size and count if the item fits, and returns whether it did. The first item
+         * always fits, because messages larger than a frame are never queued.
+         */
         boolean maybeCount(Queued item) {
             long newSize = size + item.frameBytes() + Batches.BATCH_OVERHEAD_BYTES;
             full = count > 0 && (count == config.maxFrameMessages || newSize > config.maxFrameBytes);

@@ -60,10 +60,12 @@ public final class InboundStream {
     private final ServerCall<byte[], Payload> call;
     private final SynchronizationContext serial;
 
-    /** Null until the peer is admitted. Set once, by a task of the serial context. */
+    /**
+     * The peer's handshake, or null until the peer has been accepted. Set once, by a task that runs in {@code serial}.
+     */
     private volatile @Nullable Handshake handshake;
 
-    // Accessed only by tasks of the serial context.
+    // Accessed only by tasks that run in "serial", one at a time.
     private List<Message> pending = List.of();
     private int position;
     private int retryMillis = FIRST_RETRY_MILLIS;
@@ -108,7 +110,10 @@ public final class InboundStream {
         return new Callbacks();
     }
 
-    /** The peer's IP address; null for a gRPC stream, whose peer may not accept frames. */
+    /**
+     * Returns the peer's IP address if this stream uses a frame connection. Returns null for a gRPC stream, because
+     * that peer may not support frame connections.
+     */
     @Nullable
     InetAddress sourceOfFrames() {
         return call instanceof FramedServerCall framed ? framed.callerIp() : null;
@@ -144,7 +149,10 @@ public final class InboundStream {
         }
     }
 
-    /** Decodes a frame on any thread, and returns the task that delivers it in the serial context. */
+    /**
+     * Decodes a frame, and returns a task that delivers its messages. This method may be called on any thread, but the
+     * task must run in {@code serial}.
+     */
     private Runnable decode(ByteBuffer frame, long sender) throws CodecException {
         if (config.host) {
             List<Batch> batches = hostCodec.decode(frame);
@@ -239,8 +247,8 @@ public final class InboundStream {
                 return;
             }
         }
-        // Deliver in one burst, so that the nodes' event loops run in one round and their responses are sent in one
-        // frame.
+        // Deliver all batches in one Burst, which defers flushing until the end, so that the responses of all groups
+        // are sent in one frame.
         Burst.runUnwatched(batches.size(), () -> batches.forEach(this::offerOrDrop));
         call.request(1);
     }
@@ -260,8 +268,8 @@ public final class InboundStream {
     }
 
     /**
-     * Returns only the messages addressed to {@code member}, dropping those for an earlier or later member of the group
-     * on this host.
+     * Returns only the messages that are addressed to {@code member}. Other messages can arrive because this host may
+     * have had, or may later get, a member with a different ID in the same group.
      */
     private static List<Message> onlyFor(long member, List<Message> messages) {
         for (int i = 0; i < messages.size(); i++) {
@@ -275,8 +283,9 @@ public final class InboundStream {
     }
 
     /**
-     * Drops the {@code ReadIndex} requests that a follower of an older release forwards for another node. That node
-     * retries its request once it knows the leader.
+     * Returns the messages without the {@code ReadIndex} requests that the sender forwarded on behalf of another node,
+     * as followers of older releases do. Dropping them is safe, because the original node retries once it knows the
+     * leader.
      */
     private static List<Message> withoutQuestionsOfOthers(List<Message> messages, long sender) {
         for (int i = 0; i < messages.size(); i++) {
@@ -338,7 +347,10 @@ public final class InboundStream {
         }
     }
 
-    /** Moves gRPC's callbacks, which run on the event loops, into the serial context. */
+    /**
+     * Receives gRPC's callbacks on the event loops, and runs their work one task at a time in the stream's
+     * {@code serial} executor.
+     */
     private final class Callbacks extends ServerCall.Listener<byte[]> implements FramedServerCall.InPlaceReader {
         @Override
         public boolean maybeRead(ByteBuffer frame) {

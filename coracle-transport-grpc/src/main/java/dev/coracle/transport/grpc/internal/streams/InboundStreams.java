@@ -27,8 +27,8 @@ public final class InboundStreams {
         if (older != null) {
             older.close(Status.ABORTED.withDescription(Logs.node(node) + " opened a newer stream"));
         }
-        // The peer may have been removed since its handshake. A removal is recorded before the streams are checked, so
-        // either that check or this one refuses the stream.
+        // Check again, because the peer may have been removed since its handshake. A concurrent removal first records
+        // the peer as removed and then looks for its stream, so either the removal or this check closes the stream.
         refuseIfRemoved(node);
     }
 

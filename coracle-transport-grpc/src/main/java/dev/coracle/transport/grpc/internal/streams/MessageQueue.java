@@ -14,8 +14,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The send queue from a single-group member to one peer. The event loop collects items without a lock, and hands them
- * over as a list.
+ * The send queue from a node with a single Raft group to one peer. The node's event loop collects items in a list
+ * without locking, and passes the whole list to the sender at each flush.
  */
 public final class MessageQueue implements SendQueue {
     private final GrpcSettings config;
@@ -27,7 +27,7 @@ public final class MessageQueue implements SendQueue {
     // Used by the node's loop thread only.
     private List<Queued> outbox = new ArrayList<>();
 
-    // Accessed only by tasks of the link's serial context.
+    // Accessed only by tasks that run in PeerLink.serial, one at a time.
     private final ArrayDeque<Queued> queue = new ArrayDeque<>();
 
     public MessageQueue(GrpcSettings config, Inbox inbox, long peer) {

@@ -19,16 +19,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends messages to one peer, through a bounded queue and a connection that is redialled whenever it is lost. Without a
- * connection messages are dropped, since Raft resends whatever still matters.
+ * Sends messages to one peer through a bounded queue, and reconnects whenever the connection is lost. While there is no
+ * connection, messages are dropped, because Raft resends whatever is still needed.
  *
- * <p>A node's loop thread adds messages to the {@link SendQueue}, and hands them over in {@link #flush}. Everything else runs in
- * {@link #serial}, on whichever thread submits the task.
+ * <p>The node's event loop adds messages to the {@link SendQueue} and calls {@link #flush}. All other work runs in
+ * {@link #serial}, one task at a time, on whichever thread submits the task.
  */
 public abstract class PeerLink {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
-    /** After this many failed attempts, about a minute, even an expected outage is logged as a warning. */
+    /**
+     * The number of failed connection attempts after which an outage is logged as a warning, even if the peer shut down
+     * in an orderly way or has not started yet. These attempts take about a minute.
+     */
     private static final int ATTEMPTS_BEFORE_WARNING = 30;
 
     private static final int MAX_REASONS = 10;
@@ -51,7 +54,7 @@ public abstract class PeerLink {
 
     private final int maxMessageBytes;
 
-    // Accessed only by tasks of the serial context.
+    // Accessed only by tasks that run in "serial", one at a time.
     protected @Nullable String address;
 
     boolean closed;
@@ -66,7 +69,7 @@ public abstract class PeerLink {
     /** The failure reasons already logged during this outage, so that retries do not repeat them. */
     private final Set<String> loggedReasons = new HashSet<>();
 
-    @SuppressWarnings("this-escape") // restart() runs only after a task has failed, and none is submitted here.
+    @SuppressWarnings("this-escape") // Safe: restart() runs only after a task fails, and no task has started yet.
     protected PeerLink(GrpcSettings config, SendQueue queue, Scheduler scheduler, long peer) {
         this.config = config;
         this.queue = queue;
@@ -87,7 +90,10 @@ public abstract class PeerLink {
     /** Whether a connection exists or is being established. Otherwise messages are dropped. */
     protected abstract boolean isConnected();
 
-    /** Where the peer accepts snapshots in frames; null if it does not or that is unknown. Thread-safe. */
+    /**
+     * Returns the address at which the peer accepts snapshots over a frame connection, or null if it is not known to
+     * accept them. Thread-safe.
+     */
     public abstract @Nullable SocketAddress snapshotAddress();
 
     /** Sends queued messages for as long as the connection accepts them. */
@@ -96,7 +102,10 @@ public abstract class PeerLink {
     /** Ends the stream after the messages already sent. */
     protected abstract void finish();
 
-    /** Adds a message to the next flush, and returns whether it is the first one. Called by the loop thread only. */
+    /**
+     * Queues a message for the next flush, and returns true if it is the first message since the last flush. Called
+     * only by the node's event loop.
+     */
     public final boolean send(LocalGroup group, Message message) {
         int size = messageCodec.sizeOf(message);
         if (size > maxMessageBytes) {

@@ -7,26 +7,30 @@ import dev.coracle.transport.grpc.internal.wire.Payload;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bounded queue of a {@link PeerLink}. It reports dropped messages to the nodes that sent them. A node's loop thread calls
- * {@link #add}, {@link #reject} and {@link #handOver}; the link's serial context calls the others.
+ * The bounded send queue of a {@link PeerLink}. When it drops a message, it reports the receiver as unreachable to the
+ * local node that sent the message.
+ *
+ * <p>The node's event loop calls {@link #add}, {@link #reject} and {@link #handOver}. The other methods are called by
+ * the link's own tasks, which run one at a time.
  */
 public interface SendQueue {
     /** A queued message or note for the member {@code to}, with its encoded size. */
     record Queued(long to, @Nullable Message message, byte @Nullable [] note, int sizeBytes) {
-        /** An upper bound for its size in a batch. */
+        /** Returns an upper bound for this item's encoded size in a batch. */
         int frameBytes() {
             return sizeBytes + Batch.MESSAGE_OVERHEAD_BYTES;
         }
     }
 
     /**
-     * Adds an item, or drops it if the queue is full. A note is dropped silently.
+     * Adds an item, or drops it if the queue is full. A dropped Raft message is reported to the local node, but a
+     * dropped note (auxiliary data) is not.
      *
-     * @return whether it was added as the first since {@link #handOver}
+     * @return true if the item was added and is the first since the last call of {@link #handOver}
      */
     boolean add(LocalGroup group, Queued item);
 
-    /** Reports a message that cannot be queued. */
+    /** Reports to the group's local node that a message for the member {@code to} was dropped without being queued. */
     void reject(LocalGroup group, long to);
 
     /**
@@ -46,7 +50,10 @@ public interface SendQueue {
     /** Reports the peer as unreachable, unless the current outage has already been reported. */
     void reportUnreachable();
 
-    /** Reports that the peer's process has probably ended. */
+    /**
+     * Reports to the local node that the peer refused a TCP connection, which suggests that the peer's process has
+     * ended.
+     */
     void reportRefusedConnection();
 
     /** Records that the link has sent all items, so that the next dropped message is reported again. */

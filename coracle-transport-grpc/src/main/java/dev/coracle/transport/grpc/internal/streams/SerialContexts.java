@@ -7,7 +7,9 @@ import io.grpc.SynchronizationContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates the contexts that serialise the events of a link or a stream. */
+/**
+ * Creates the executors ({@code SynchronizationContext}s) that process the events of one peer connection one at a time.
+ */
 final class SerialContexts {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 

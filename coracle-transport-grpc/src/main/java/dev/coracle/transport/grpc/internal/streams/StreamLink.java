@@ -36,15 +36,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The link to a Coracle node: one long-lived call that carries a handshake and then batches. The messages that are
- * queued when the call becomes writable are sent as one frame.
+ * Sends Raft messages to a Coracle node over one long-lived call, which carries a handshake followed by batches of
+ * messages. Whenever the call is writable, the queued messages are sent as one frame.
  *
- * <p>The call starts over gRPC, which all versions support. If the peer's reply offers a {@link FrameConnection}, the
- * link reconnects with one before it sends any message.
+ * <p>The call starts over gRPC, which all releases support. If the peer's handshake response offers a
+ * {@link FrameConnection}, the link switches to one before it sends any message.
  *
- * <p>DNS caches keep the old IP address of a peer that has moved. So when the host name does not reach the peer, every
- * second attempt tries the IP address of the peer's own inbound stream. That may be a proxy's address, so requests are
- * redirected to it only after a successful handshake.
+ * <p>DNS caches may keep the old IP address of a peer that has moved. If the peer is unreachable under its host name,
+ * every second attempt therefore uses the IP address from which the peer has connected to this node. Because that could
+ * be a proxy's address, requests are redirected to it only after a successful handshake.
  */
 public final class StreamLink extends PeerLink {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
@@ -52,7 +52,10 @@ public final class StreamLink extends PeerLink {
     /** How many bytes gRPC may buffer. Further messages stay in the bounded queue, where they form one batch. */
     private static final int READY_BYTES = 256 << 10;
 
-    /** The delay before a lost connection is redialled. A dying process has closed its port by then. */
+    /**
+     * The delay before reconnecting after a connection was lost. If the peer's process is exiting, the delay gives it
+     * time to close its port, so that the new connection is refused immediately.
+     */
     private static final int REDIAL_MILLIS = 5;
 
     private final Dialer dialer;
@@ -71,12 +74,15 @@ public final class StreamLink extends PeerLink {
     /** Whether the last attempt used the peer's host name and was not accepted. */
     private boolean nameFailed;
 
-    /** Whether the peer has accepted a connection since the last one that could not be established. */
+    /**
+     * Whether the peer has accepted a connection since the last failure to connect. If so, the next refused TCP
+     * connection suggests that the peer's process has just ended.
+     */
     private boolean wasAccepted;
 
     /**
-     * Whether the next lost connection is reestablished without a backoff. After one such retry, this is false until a
-     * connection is stable again.
+     * Whether to reconnect without a backoff when the connection is next lost. The flag is cleared after one such
+     * reconnect, and is set again when a connection has proven stable.
      */
     private boolean redialsAtOnce = true;
 
@@ -122,7 +128,8 @@ public final class StreamLink extends PeerLink {
         begin(new Attempt(target, channel, call, remote, guess));
         InetAddress own = identity.listenAddress.getAddress();
         if (!own.isAnyLocalAddress()) {
-            // On a machine with several IP addresses, the connection may come from another one.
+            // Send the listening IP address explicitly, because on a machine with several addresses the connection's
+            // source address may differ from it.
             call.sendLocation(own);
         }
     }
@@ -230,13 +237,14 @@ public final class StreamLink extends PeerLink {
                 && remote != null) {
             finish();
             beginFrames(attempt.target, attempt.channel, remote, null);
-            // A reply that nobody requests would keep the old call open, and its buffer allocated.
+            // Keep reading from the old call. An unread response would keep that call open and its buffer allocated.
             attempt.call.request(1);
         } else if (verdict.isAccepted()) {
             snapshotAddress = reply.frames() >= HandshakeReply.SNAPSHOTS ? attempt.framed : null;
             onAccepted(attempt, reply.incarnation());
         } else if (attempt.guess != null) {
-            // The node at a guessed address may not be the peer, so its refusal means nothing.
+            // This attempt used a guessed IP address, so the node that refused may not be the peer. Treat the refusal
+            // as a failure to connect.
             abandon(attempt, "the peer is not at " + attempt.guess.getHostAddress() + " either");
         } else {
             // Another node may have taken over the peer's IP address, so the next attempt resolves the name again.
@@ -250,8 +258,8 @@ public final class StreamLink extends PeerLink {
     }
 
     /**
-     * Improves the message of a refusal from an older single-group member. Such a member does not know about hosts, and
-     * refuses them only because of their group ID.
+     * Rewrites the message of a refusal that a multi-group host got from a single-group member of an older release.
+     * Such a member does not know that hosts exist, and misleadingly reports a wrong group ID.
      */
     private Verdict explained(Verdict verdict) {
         return config.host && !verdict.isAccepted() && verdict.code() == RefusalCode.GROUP
@@ -334,7 +342,8 @@ public final class StreamLink extends PeerLink {
         if (attempt == current) {
             current = null;
             attempt.end();
-            // This also matches a connect timeout, which is harmless because the report is only a hint.
+            // A connect timeout is also a ConnectException. Reporting it as a refused connection is harmless, because
+            // the node treats the report only as a hint.
             if (wasAccepted && status.getCause() instanceof ConnectException) {
                 wasAccepted = false;
                 queue.reportRefusedConnection();
@@ -354,7 +363,10 @@ public final class StreamLink extends PeerLink {
         /** The remote address of a frame connection; null for gRPC. */
         final @Nullable SocketAddress framed;
 
-        /** The IP address that is tried in place of the peer's name; usually null. */
+        /**
+         * The IP address that this attempt uses because the peer was unreachable under its host name, or null if the
+         * attempt uses the host name.
+         */
         final @Nullable InetAddress guess;
 
         boolean accepted;

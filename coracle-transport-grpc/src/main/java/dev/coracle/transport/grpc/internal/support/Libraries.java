@@ -13,14 +13,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies that the gRPC and Netty artifacts on the application's class path work together. Their versions may be
- * mixed, and an uber JAR has lost the manifests that state them. So unless the versions are exactly those that Coracle
- * depends on, this class makes a test call.
+ * Verifies that the gRPC and Netty artifacts on the application's class path work together. Unless their versions are
+ * known to be exactly those that Coracle depends on, this class makes a test call. Comparing versions alone is not
+ * enough, because an uber JAR lacks the manifests that state them.
  */
 public final class Libraries {
     private static final long TIMEOUT_SECONDS = 30;
 
-    // Guarded by the class's lock. A successful server check implies a successful client check.
+    // Whether the libraries have been verified for client use, and for server use. Guarded by the class's lock. The
+    // server check includes the client check.
     private static boolean canCall;
     private static boolean canServe;
 
@@ -37,8 +38,9 @@ public final class Libraries {
             return;
         }
         Throwable failure = check(serving);
-        // A server does not report a LinkageError to its caller, so other failures count too. They count only with
-        // mixed versions, because the application's interceptors may also reject the call.
+        // A LinkageError in the server reaches the client as an ordinary failure. So if the libraries' versions are
+        // mixed, blame them for any failure. Otherwise ignore such a failure, because the application's interceptors
+        // may have rejected the test call.
         if (failure != null
                 && (linkageErrorIn(failure) != null || LibraryVersions.find().isMixed())) {
             throw explain(failure);
@@ -48,8 +50,9 @@ public final class Libraries {
     }
 
     /**
-     * Runs the compatibility check, and returns its failure or null. It uses a dedicated thread, because the libraries'
-     * static fields retain the stack on which they are initialized.
+     * Checks that the gRPC and Netty libraries work together, and returns the failure or null. The check runs on its
+     * own thread, because the libraries keep stack traces from their initialization in static fields, which could leak
+     * the caller's class loader.
      */
     private static @Nullable Throwable check(boolean serving) {
         CompletableFuture<Void> outcome = new CompletableFuture<>();
@@ -64,8 +67,8 @@ public final class Libraries {
             threads.execute(() -> {
                 try {
                     registerBalancer();
-                    // Initialize this class here. It retains its initializing stack, and might otherwise be initialized
-                    // on an application thread.
+                    // Initialize this Netty class on this thread. The class keeps a stack trace from its
+                    // initialization, which on an application thread could leak a class loader.
                     Objects.requireNonNull(ImmediateEventExecutor.INSTANCE);
                     if (LibraryVersions.find().areOurs()) {
                         outcome.complete(null);

@@ -107,7 +107,8 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
 
     private String remedy() {
         String grpcBom = isGrpcOurs() ? "" : bom("io.grpc", "grpc-bom", newest(GRPC, grpc));
-        // Any consistent Netty version is likely to work once the gRPC artifacts all have the same version.
+        // Recommend a Netty BOM only if the Netty versions are mixed, or if Netty differs from Coracle's version and
+        // mixed gRPC versions cannot explain the failure.
         boolean nettyInDoubt = Set.copyOf(netty.values()).size() > 1
                 || (!isGrpcMixed() && !netty.values().stream().allMatch(NETTY::equals));
         String boms = grpcBom + (nettyInDoubt ? bom("io.netty", "netty-bom", newest(NETTY, netty)) : "");

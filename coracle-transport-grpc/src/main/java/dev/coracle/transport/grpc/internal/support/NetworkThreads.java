@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
 public final class NetworkThreads {
     private static final int CALL_THREADS = 4;
 
-    /** The number of request threads on a host, which needs fewer because it runs no application code on them. */
+    /**
+     * The number of threads that handle requests on a multi-group host. A host needs fewer than a single member,
+     * because it runs no application code on these threads.
+     */
     private static final int HOST_CALL_THREADS = 2;
 
     private static final int CONTROL_THREADS = 2;
@@ -30,16 +33,19 @@ public final class NetworkThreads {
     /** Serves the accepted gRPC connections. It may be the same as {@link #eventLoops}. */
     public final EventLoopGroup grpcLoops;
 
-    /** Runs the handlers of incoming requests, which the application can block. */
+    /** The pool that runs the handlers of incoming requests. Application code may block its threads. */
     public final ThreadPoolExecutor handlers;
 
-    /** Delivers replies to their callers, whose codecs can block. */
+    /** The pool that delivers responses to their callers. The callers' codecs may block its threads. */
     public final ThreadPoolExecutor replies;
 
     /** Sends frames and fails calls, including timeouts. Never runs a handler, a caller's codec or a DNS look-up. */
     public final ThreadPoolExecutor control = DaemonThreads.pool("coracle-call-control", CONTROL_THREADS);
 
-    /** Whether the replies to bundles are delivered on the event loops. */
+    /**
+     * Whether the futures of batched (bundled) requests are completed directly on the event loops, instead of on the
+     * {@code replies} pool.
+     */
     public volatile boolean completesBundlesInline;
 
     private final List<ThreadPoolExecutor> pools;
@@ -49,7 +55,10 @@ public final class NetworkThreads {
 
     private volatile Consumer<Throwable> errorListener = error -> {};
 
-    /** Set by the first {@link LinkageError}, and never cleared: the same code would fail again. */
+    /**
+     * The explanation of the first {@link LinkageError} in gRPC or Netty, or null if there was none. It is never
+     * cleared, because incompatible libraries would fail again in the same way.
+     */
     private volatile @Nullable IllegalStateException linkageFailure;
 
     private NetworkThreads(int ioThreads, int grpcThreads, boolean serving, int callThreads) {
@@ -72,8 +81,8 @@ public final class NetworkThreads {
     }
 
     /**
-     * Creates NIO event loops. Netty 4.2 deprecates their class, but Netty 4.1, which many applications use, lacks the
-     * replacement. Only this method refers to the class.
+     * Creates a group of NIO event loops. This method uses {@code NioEventLoopGroup}, which Netty 4.2 deprecates,
+     * because many applications use Netty 4.1, which lacks the replacement.
      */
     @SuppressWarnings("deprecation")
     public static EventLoopGroup newEventLoops(String name, int threads) {
@@ -109,9 +118,11 @@ public final class NetworkThreads {
     }
 
     /**
-     * Processes the items of one frame as a batch that shares its flushes. Called on an event loop.
+     * Runs the work for all requests or responses of one received frame as a {@code Burst}, so that the resulting
+     * output is flushed once at the end. Called on an event loop.
      *
-     * @param pool the executor for the work, or null to run non-blocking work immediately
+     * @param pool the executor for the work, or null to run the work on the calling thread, in which case it must not
+     *     block
      */
     public void handle(@Nullable Executor pool, int items, Runnable work, Runnable afterwards) {
         if (pool != null) {

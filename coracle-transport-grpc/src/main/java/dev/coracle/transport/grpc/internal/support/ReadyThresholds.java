@@ -4,7 +4,10 @@ import io.grpc.CallOptions;
 import io.grpc.ServerCall;
 import java.util.stream.Stream;
 
-/** Sets how many bytes gRPC queues for a call before it is no longer ready. Older versions of gRPC keep their 32 KiB. */
+/**
+ * Sets how many bytes gRPC may buffer for a call before {@code isReady()} returns false. With gRPC versions that lack
+ * this setting, the default of 32 KiB applies.
+ */
 public final class ReadyThresholds {
     private static final boolean ON_CLIENTS = has(CallOptions.class, "withOnReadyThreshold");
     private static final boolean ON_SERVERS = has(ServerCall.class, "setOnReadyThreshold");

@@ -101,7 +101,8 @@ final class Rehearsal {
     private static Server serve(EventLoopGroup loop) throws IOException {
         return NettyServerBuilder.forAddress(LocalAddress.ANY, InsecureServerCredentials.create())
                 .channelType(LocalServerChannel.class)
-                // Netty would warn that gRPC's default does not apply to this kind of channel.
+                // Unset gRPC's default keepalive option, because Netty would warn that in-process channels do not
+                // support it.
                 .withChildOption(ChannelOption.SO_KEEPALIVE, null)
                 .bossEventLoopGroup(loop)
                 .workerEventLoopGroup(loop)
@@ -141,7 +142,10 @@ final class Rehearsal {
                 .channel();
     }
 
-    /** Answers in gRPC's protocol with an empty message. */
+    /**
+     * A minimal HTTP/2 handler that answers any gRPC request with an empty message, so that gRPC's client can be tested
+     * without gRPC's server.
+     */
     private static final class PlainEcho extends SimpleChannelInboundHandler<Http2DataFrame> {
         private static final int MESSAGE_HEAD_BYTES = 5;
 

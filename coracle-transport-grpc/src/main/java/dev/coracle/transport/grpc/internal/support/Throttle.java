@@ -10,14 +10,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A token bucket that limits the bytes per second of all its users, and serves waiters in order. It reads no clock:
- * while in use, a timer refills it many times a second. The bucket holds several refills, so that a late one costs no
- * throughput.
+ * A token bucket that limits the total bytes per second of all callers, and serves waiting callers in order. It does
+ * not read a clock. Instead, a timer refills the bucket many times a second while it is in use. The bucket can hold
+ * several refills, so that a late timer does not reduce throughput.
  */
 public final class Throttle {
     static final int REFILLS_PER_SECOND = 100;
 
-    /** The capacity of the bucket, in refills. */
+    /** The capacity of the token bucket, as a multiple of the amount that one refill adds. */
     static final int MAX_REFILLS = 10;
 
     private record Waiter(long bytes, Runnable onGranted) {}
@@ -25,10 +25,16 @@ public final class Throttle {
     private final ScheduledExecutorService scheduler;
     private final long bytesPerSecond;
 
-    /** Holds at most one waiter per transfer. */
+    /**
+     * The callers that are waiting for permission, in order of arrival. The queue stays short, because each snapshot
+     * transfer has at most one entry.
+     */
     private final Deque<Waiter> waiting = new ArrayDeque<>();
 
-    /** The balance, at {@link #REFILLS_PER_SECOND} tokens per byte. Negative after a grant that exceeded it. */
+    /**
+     * The number of tokens in the bucket. One byte costs {@link #REFILLS_PER_SECOND} tokens. The number is negative
+     * after a caller was granted more bytes than the bucket had tokens for.
+     */
     private long tokens;
 
     private @Nullable ScheduledFuture<?> refilling;
@@ -62,7 +68,7 @@ public final class Throttle {
         return false;
     }
 
-    /** Adds one refill and serves the waiters that it covers. */
+    /** Adds tokens to the bucket, and grants permission to the waiting callers for which there are now enough. */
     void refill() {
         List<Runnable> granted = new ArrayList<>();
         synchronized (this) {

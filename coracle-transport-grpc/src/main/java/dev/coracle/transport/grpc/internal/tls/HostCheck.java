@@ -14,7 +14,10 @@ import java.util.List;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.TrustManager;
 
-/** Compares the server's certificate with a host name that the JDK does not accept, such as {@code shop_store_1}. */
+/**
+ * Verifies the server's TLS certificate against a host name that the JDK's own verification rejects as malformed, such
+ * as {@code shop_store_1}, which contains underscores.
+ */
 public final class HostCheck extends ChannelInboundHandlerAdapter {
     private final String host;
 
@@ -22,7 +25,10 @@ public final class HostCheck extends ChannelInboundHandlerAdapter {
         this.host = host;
     }
 
-    /** Adds the check to the front of an outgoing connection's pipeline, if the host needs it. */
+    /**
+     * Adds this handler to the front of an outgoing connection's pipeline, if the JDK cannot verify certificates for
+     * the address's host name.
+     */
     public static void maybeInstall(ChannelPipeline pipeline, ChannelCredentials credentials, HostPort address) {
         if (!leavesHostsToJdk(credentials) || address.hasStandardHost()) {
             return;

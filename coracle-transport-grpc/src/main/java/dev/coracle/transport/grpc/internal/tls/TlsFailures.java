@@ -15,8 +15,9 @@ public final class TlsFailures {
             Pattern.compile("Received fatal alert: (\\w*certificate\\w*|unknown_ca)");
 
     /**
-     * A TLS 1.3 client that gives up before it has the handshake's keys sends an unencrypted alert of two bytes. JDKs
-     * without the fix for JDK-8331682 try to decrypt it, and report a short "AEAD cipher fragment".
+     * Matches the error messages that mean that the peer abandoned the TLS handshake. "AEAD cipher fragment" is one of
+     * them because a TLS 1.3 client that gives up early sends an unencrypted two-byte alert, which JDKs without the fix
+     * for JDK-8331682 try to decrypt.
      */
     private static final Pattern ABANDONED = Pattern.compile("AEAD cipher fragment \\(2\\)|close_notify|user_canceled");
 

@@ -33,7 +33,7 @@ public final class TlsGuard extends ChannelDuplexHandler {
      */
     private static final long GRACE_SECONDS = 5;
 
-    /** The key exchange that the JDK names to trust managers under TLS 1.3. */
+    /** The {@code authType} argument for trust managers. The JDK passes this value for TLS 1.3 connections. */
     private static final String AUTH_TYPE = "UNKNOWN";
 
     private final SslHandler tls;
@@ -133,7 +133,8 @@ public final class TlsGuard extends ChannelDuplexHandler {
     }
 
     private void refuse(ChannelHandlerContext context, CertificateException cause) {
-        // An SSLHandshakeException would tell callers that their requests were certainly not sent.
+        // Use a plain SSLException. An SSLHandshakeException would wrongly tell callers that their requests were never
+        // sent.
         exceptionCaught(context, new SSLException(cause));
         failed = true;
         closeSocket(context, context.newPromise());
@@ -169,7 +170,8 @@ public final class TlsGuard extends ChannelDuplexHandler {
         if (tls.handshakeFuture().isDone()) {
             var unused = context.close(promise);
         } else {
-            // The JDK would send an unencrypted alert, which the peer logs as a failure; see TlsFailures.
+            // Close the socket directly. During a handshake, the JDK would send an unencrypted alert, which the peer
+            // logs as a failure; see TlsFailures.
             closeSocket(context, promise);
         }
     }

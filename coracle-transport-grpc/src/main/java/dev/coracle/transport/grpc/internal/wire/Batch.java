@@ -13,9 +13,11 @@ import java.util.List;
 /**
  * The Raft messages of one group in one frame.
  *
- * @param notes auxiliary data that nodes exchange along with messages; versions without notes skip them
- * @param noteSender between hosts, the member that sends the notes; otherwise 0, since the handshake names it
- * @param noteReceiver likewise, the member for which the notes are meant
+ * @param notes auxiliary data that nodes exchange along with Raft messages; older releases ignore it
+ * @param noteSender the ID of the member that sends the notes, if the batch travels between multi-group hosts;
+ *     otherwise 0, because the handshake identifies the sender
+ * @param noteReceiver the ID of the member that the notes are for, if the batch travels between multi-group hosts;
+ *     otherwise 0
  */
 public record Batch(long group, List<Message> messages, List<byte[]> notes, long noteSender, long noteReceiver) {
     /** Creates a batch that does not name the sender and receiver of its notes. */
@@ -23,13 +25,19 @@ public record Batch(long group, List<Message> messages, List<byte[]> notes, long
         this(group, messages, notes, 0, 0);
     }
 
-    /** An upper bound for the size of a batch without its messages, and of a message without its single entry. */
+    /**
+     * An upper bound, in bytes, for the encoding overhead of a batch in addition to its messages. The same bound holds
+     * for the overhead of a Raft message in addition to one log entry.
+     */
     public static final int OVERHEAD_BYTES = 1024;
 
     /** An upper bound for the tag and the length that precede each message in a batch. */
     public static final int MESSAGE_OVERHEAD_BYTES = 6;
 
-    /** The codec for batches in one dialect. */
+    /**
+     * The codec for batches. It encodes their Raft messages with the given message codec, which determines the wire
+     * format (dialect).
+     */
     public static final class Format extends Codec<Batch> {
         private final Codec<Message> codec;
         private final int maxMessages;

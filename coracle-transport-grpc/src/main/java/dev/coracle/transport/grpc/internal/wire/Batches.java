@@ -10,7 +10,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The encoding of a frame between hosts: the batches of many groups. A group may have several, which keep their order. */
+/**
+ * The codec for a frame between two multi-group hosts, which contains message batches of many Raft groups. A frame may
+ * contain several batches of the same group, and their order is preserved.
+ */
 public final class Batches extends Codec<List<Batch>> {
     /** An upper bound for what a batch adds to the size of its messages and notes. */
     public static final int BATCH_OVERHEAD_BYTES = 40;

@@ -11,8 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The encoding of many requests as the payload of one {@link CallPart}. Consecutive requests for the same cluster form a
- * section, which names the cluster and the caller once. The requests keep their order.
+ * The codec for a bundle, which is a batch of requests that is sent as the payload of one {@link CallPart}. Consecutive
+ * requests for the same cluster are encoded as one section, so that the cluster ID and the caller's ID are written only
+ * once. The order of the requests is preserved.
  */
 public final class Bundle {
     /** The most requests in one bundle. */

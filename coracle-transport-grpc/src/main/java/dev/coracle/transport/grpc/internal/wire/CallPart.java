@@ -12,17 +12,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request or a reply that shares a frame with others. A caller's first frame has one part without a payload, whose
- * number is the largest frame that the caller accepts. If its code is {@link #BUNDLE}, the node acknowledges it with a part of
- * the same form, and the caller may then send bundles. Otherwise, and in older versions, it does so with an empty frame.
+ * One request or response in a frame that may contain several.
  *
- * @param number matches a reply to its request
- * @param code the gRPC status code of a reply, or {@link #WAITING}; in a request 0 or {@link #BUNDLE}
+ * <p>A connection starts with a greeting from the caller: a part without a payload, whose {@code number} is the
+ * caller's maximum frame size. If the greeting's code is {@link #BUNDLE}, the node responds with its own greeting, and
+ * the caller may then send bundles (batches of requests). Otherwise, or if the node runs an older release, the node
+ * responds with an empty frame.
+ *
+ * @param number the ID that matches a response to its request
+ * @param code in a response, the gRPC status code or {@link #WAITING}; in a request, 0 or {@link #BUNDLE}
  * @param refused whether the node refused the request without executing it
  * @param text the description of a failure
- * @param payload a {@link CallRequest}, or the bytes of the reply
- * @param bundle the requests of a {@link Bundle}, which takes the place of the payload on the wire
- * @param release run when the part has been written to the socket or discarded; not on the wire
+ * @param payload an encoded {@link CallRequest}, or the bytes of the response
+ * @param bundle the requests of a {@link Bundle}, which are sent instead of the payload
+ * @param release a callback that runs when the part has been written to the socket or discarded; it is not transmitted
  */
 public record CallPart(
         long number,
@@ -35,7 +38,10 @@ public record CallPart(
     /** The size limit of a frame with more than one part. */
     public static final int FRAME_BYTES = 48 << 10;
 
-    /** The code of a part that carries a {@link Bundle}. The replies to its requests are numbered from the part's number up. */
+    /**
+     * The code of a part that carries a {@link Bundle} (a batch of requests). The responses to those requests have
+     * consecutive numbers, starting with the part's own number.
+     */
     public static final int BUNDLE = 1;
 
     /**
@@ -44,7 +50,7 @@ public record CallPart(
      */
     public static final int WAITING = 100;
 
-    /** The release action of a part whose memory is not counted. */
+    /** A {@code release} callback that does nothing, for a part that has not reserved any memory. */
     public static final Runnable NO_RELEASE = () -> {};
 
     /** An upper bound for the size of a part without its payload and text. */
@@ -66,7 +72,10 @@ public record CallPart(
         return new CallPart(number, BUNDLE, false, "", NO_BYTES, requests, NO_RELEASE);
     }
 
-    /** Returns the first part that a side sends to announce its frame limit and its support for bundles. */
+    /**
+     * Creates the first message that each side sends on a connection. It announces the side's maximum frame size and
+     * its support for bundles (batches of requests).
+     */
     public static CallPart greeting(int maxFrameBytes) {
         return bundle(maxFrameBytes, List.of());
     }
@@ -92,7 +101,7 @@ public record CallPart(
                 release);
     }
 
-    /** An upper bound for the encoded size of a part that is no bundle. */
+    /** Returns an upper bound for this part's encoded size. Not valid for a part that carries a bundle. */
     public long maxBytes() {
         return OVERHEAD_BYTES + payload.length + (long) MAX_CHARACTER_BYTES * text.length();
     }
@@ -138,7 +147,8 @@ public record CallPart(
                     case 3 -> refused = in.bool("CallPart.refused");
                     case 4 -> text = in.string("CallPart.text");
                     case 5 -> {
-                        // In a response the same code means CANCELLED, which has no payload, so there is no ambiguity.
+                        // In a response, the code BUNDLE has the same value as gRPC's CANCELLED. That is not ambiguous,
+                        // because a CANCELLED response has no payload.
                         if (code == BUNDLE) {
                             bundle = in.message(Bundle.CODEC, "CallPart.payload");
                         } else {
@@ -170,7 +180,8 @@ public record CallPart(
                     throw new CodecException("CallParts.part", 0, "more than " + MAX_PARTS + " in one frame");
                 } else if (number == 1) {
                     CallPart part = in.message(PART, "CallParts.part");
-                    // Many bundles of empty requests would take ten times the memory of their frame.
+                    // Allow only one bundle per frame, to bound memory use. A frame with many bundles of empty requests
+                    // would need ten times its size once decoded.
                     if (!parts.isEmpty()
                             && !(part.bundle.isEmpty() && parts.get(0).bundle.isEmpty())) {
                         throw in.malformed("CallParts.part", "a bundle must be alone in its frame");

@@ -11,18 +11,20 @@ import dev.coracle.transport.grpc.Verdict;
 import java.io.IOException;
 
 /**
- * The reply to a {@link Handshake}. On a message stream it is repeated as a keepalive.
+ * The response to a {@link Handshake}. On a message stream, it is repeated periodically as a keepalive.
  *
- * @param verdict acceptance, or the reason for the refusal
- * @param incarnation the identity of the receiver's data directory
- * @param frames the level of support for frame connections: {@link #MESSAGES}, {@link #SNAPSHOTS}, or 0 for none, as in
- *     the first release
+ * @param verdict whether the handshake is accepted, and the reason if it is refused
+ * @param incarnation the unique ID of the responding node's data directory
+ * @param frames which traffic the responding node accepts over frame connections: {@link #MESSAGES},
+ *     {@link #SNAPSHOTS}, or 0 for none
  */
 public record HandshakeReply(Verdict verdict, long incarnation, long frames) {
-    /** Messages and requests are accepted in frames. */
+    /** The value of {@code frames} for a node that accepts Raft messages and requests over frame connections. */
     public static final long MESSAGES = 1;
 
-    /** Snapshots are accepted in frames as well. */
+    /**
+     * The value of {@code frames} for a node that accepts Raft messages, requests and snapshots over frame connections.
+     */
     public static final long SNAPSHOTS = 2;
 
     /** Creates a reply that does not offer frames. */

@@ -10,12 +10,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A chunk of a snapshot's data, or the end marker.
+ * A chunk of a snapshot's data, or the marker for the end of the data.
  *
- * @param data a heap buffer, whose position stays; a decoded chunk shares it with the frame
+ * @param data the chunk's bytes in a heap buffer; encoding does not change the buffer's position, and decoding does not
+ *     copy the bytes from the frame
  * @param end whether this is the end marker, which carries no data
- * @param checksum in the end marker, the CRC32C of all data
- * @param position the offset in the data: the number of bytes that the receiver has, or 0 to restart the transfer
+ * @param checksum the CRC32C of the snapshot's entire data; set only in the end marker
+ * @param position the chunk's offset in the snapshot's data, which must equal the number of bytes that the receiver
+ *     already has, or be 0 to restart the transfer
  */
 public record SnapshotChunk(ByteBuffer data, boolean end, long checksum, long position) {
     private static final ByteBuffer NO_DATA = ByteBuffer.allocate(0);

@@ -11,17 +11,22 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first message of a snapshot transfer: the sender's handshake, the Raft message and the size of the data.
+ * The first message of a snapshot transfer, which contains the sender's handshake, the Raft message and the size of the
+ * data.
  *
- * @param group between hosts, the snapshot's group; otherwise 0, since the handshake names it
+ * @param group the ID of the snapshot's Raft group in a transfer between multi-group hosts; otherwise 0, because the
+ *     handshake contains the group ID
  */
 public record SnapshotHead(Handshake handshake, Message message, long sizeBytes, long group) {
-    /** The head of a single member's snapshot. */
+    /** Creates the first message of a snapshot transfer between nodes that have only one Raft group. */
     public SnapshotHead(Handshake handshake, Message message, long sizeBytes) {
         this(handshake, message, sizeBytes, 0);
     }
 
-    /** The codec for heads in one dialect. */
+    /**
+     * The codec for a {@code SnapshotHead}. It encodes the Raft message with the given message codec, which determines
+     * the wire format (dialect).
+     */
     public static final class Format extends Codec<SnapshotHead> {
         private final Codec<Message> codec;
 

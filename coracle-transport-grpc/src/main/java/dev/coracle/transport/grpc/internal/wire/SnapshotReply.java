@@ -8,12 +8,13 @@ import dev.coracle.codec.ProtobufWriter;
 import java.io.IOException;
 
 /**
- * The reply to a {@link SnapshotHead}, which states how much of the snapshot the receiver already has. A second one
- * acknowledges that the snapshot is stored and its message delivered to the node.
+ * The receiver's response in a snapshot transfer, which is sent twice. The first response answers the
+ * {@link SnapshotHead}, and states how much of the snapshot the receiver already has. The second acknowledges that the
+ * snapshot has been stored and delivered to the node.
  *
- * @param handshake acceptance, or the reason for the refusal
- * @param heldBytes the length of the prefix that the receiver has
- * @param checksum the CRC32C of that prefix
+ * @param handshake whether the transfer is accepted, and the reason if it is refused
+ * @param heldBytes the number of bytes, from the start of the snapshot, that the receiver already has
+ * @param checksum the CRC32C of those bytes
  */
 public record SnapshotReply(HandshakeReply handshake, long heldBytes, long checksum) {
     public static final Codec<SnapshotReply> CODEC = new Codec<>(Presence.IMPLICIT) {

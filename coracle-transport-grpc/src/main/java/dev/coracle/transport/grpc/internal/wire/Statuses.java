@@ -61,7 +61,7 @@ public final class Statuses {
     /** Formats a status as one line: its description, with its cause where that adds information. */
     public static String text(Status status) {
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-            // gRPC's own description is a trace of internal timings.
+            // Use a fixed text, because gRPC's own description lists internal timings that do not help users.
             return "no answer in time";
         }
         String description = status.getDescription();
