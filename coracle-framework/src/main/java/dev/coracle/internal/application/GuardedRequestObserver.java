@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the application's {@link RequestObserver} so that its exceptions do not affect requests. Also serializes the
- * calls to each trace, and drops any that follow the trace's end.
+ * Wraps the application's {@link RequestObserver} so that its exceptions do not affect requests. The wrapper also
+ * ensures that a request's trace object is called by one thread at a time, and is not called after the trace has ended.
  */
 public final class GuardedRequestObserver implements RequestObserver {
     private final RequestObserver target;

@@ -15,9 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The saved state of a state machine from before any member changed it. A member without a snapshot replays its whole
- * log, so a reused state machine instance must first be reset to this state. This object must not reference the state
- * machine, which is its weak key in a map.
+ * A copy of a state machine's state, saved before any member changed it. If an application reuses a state machine
+ * instance, the instance is reset to this state, because a member without a snapshot replays its whole log.
+ *
+ * <p>This object must not reference the state machine, because it is a value in a map whose weak key is that state
+ * machine.
  */
 final class InitialMachineState {
     /** The maximum size of an initial state that is saved. */
@@ -47,12 +49,12 @@ final class InitialMachineState {
     }
 
     /**
-     * The number of members that use the state machine. Atomic rather than guarded by the lock, because the lock is
-     * held while application code runs.
+     * The number of members that use the state machine. The counter is atomic instead of being guarded by {@code this},
+     * because that lock is held while application code runs, which may hang.
      */
     private final AtomicInteger users = new AtomicInteger();
 
-    /** Whether saving the state has been attempted. Always true if {@link #changed} is true. */
+    /** Whether an attempt has been made to save the state machine's initial state. */
     private boolean saveAttempted;
 
     /** The serialized initial state, or null if it was too large or could not be written. */
@@ -61,8 +63,8 @@ final class InitialMachineState {
     private boolean changed;
 
     /**
-     * One check for each member that was closed while the state machine hung, which tells whether that member's threads
-     * are still alive. Those threads may still change the state machine and hold the lock.
+     * One supplier for each member that was closed while a call to the state machine was hanging. A supplier returns
+     * true while that member's threads are alive, and could therefore still change the state machine.
      */
     private final List<BooleanSupplier> abandoned = new CopyOnWriteArrayList<>();
 
@@ -166,8 +168,10 @@ final class InitialMachineState {
     }
 
     /**
-     * Prevents other members from using the state machine while {@code stillHangs} returns true. The supplier must not
-     * reference the state machine. Called before {@link #end}.
+     * Records that a member was closed while a call to the state machine was hanging. No other member can use the state
+     * machine while {@code stillHangs} returns true. Must be called before {@link #end}.
+     *
+     * @param stillHangs must not reference the state machine, which could otherwise never be garbage collected
      */
     void abandon(BooleanSupplier stillHangs) {
         abandoned.add(stillHangs);

@@ -25,8 +25,8 @@ public final class ReusableStateMachineWrapper<C, R extends @Nullable Object> im
     private final InitialMachineState initial;
 
     /**
-     * Whether the state machine is disk-based. Opening such a state machine resets it, so no initial state needs to be
-     * saved.
+     * Whether the state machine is disk-based. Such a state machine is reset whenever it is opened, so this wrapper
+     * does not need to save its initial state.
      */
     private final boolean onDisk;
 

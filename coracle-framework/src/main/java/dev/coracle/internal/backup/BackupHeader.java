@@ -9,7 +9,7 @@ import dev.coracle.raft.ConfState;
 import dev.coracle.raft.SnapshotMetadata;
 
 /**
- * The header of a {@link GroupBackupFormat}.
+ * The header of the backup of a single group. {@link GroupBackupFormat} describes the whole backup.
  *
  * @param timeMillis the creation time, in milliseconds since the Unix epoch
  * @param id the ID of the member that wrote the backup
@@ -17,8 +17,8 @@ import dev.coracle.raft.SnapshotMetadata;
  * @param address that member's address
  * @param dataBytes the size of the snapshot data
  * @param lastIndex the index of the last entry in the backup
- * @param kind the kind of application that the cluster runs; stored separately, because older versions refuse a longer
- *     header
+ * @param kind the kind of application that the cluster runs. It is stored at the end of the backup, because older
+ *     versions refuse a longer header
  */
 public record BackupHeader(
         long timeMillis,

@@ -57,9 +57,9 @@ public final class BackupSender implements AutoCloseable {
     private long lastNumber = Long.MIN_VALUE;
 
     /**
-     * Creates a sender for one member.
+     * Creates the backup sender of one member.
      *
-     * @param worker the worker thread that {@code backups} uses too
+     * @param worker the worker thread, which is shared with {@code backups}
      */
     public BackupSender(BackupSource backups, Clock clock, World.Worker worker) {
         this.backups = backups;
@@ -143,7 +143,7 @@ public final class BackupSender implements AutoCloseable {
         });
     }
 
-    /** Closes all download sessions. The backup source is not closed here, because its group closes it first. */
+    /** Closes all download sessions. Does not close the {@link BackupSource}, which the group has already closed. */
     @Override
     public void close() {
         closed = true;

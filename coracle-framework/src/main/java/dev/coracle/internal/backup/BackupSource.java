@@ -41,8 +41,8 @@ public final class BackupSource implements AutoCloseable {
     private final World.Worker worker;
 
     /**
-     * The tasks that open snapshots. They are queued here because each must respond to its caller, and a closed worker
-     * discards its own queue.
+     * The pending tasks that open snapshots. They are kept here because the worker discards its own queue when it is
+     * closed, but each task's caller must still get a response.
      */
     private final Queue<Runnable> pendingOpens = new ConcurrentLinkedQueue<>();
 

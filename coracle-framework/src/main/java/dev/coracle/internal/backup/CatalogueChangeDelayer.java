@@ -9,12 +9,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Delays a host's catalogue changes while backups set their barriers (marks), so that a backup finds a period without
- * changes. Correctness does not depend on this delay, because each backup compares the catalogue afterwards.
- * Thread-safe.
+ * Delays a host's changes to the catalogue (the list of hosted groups) while a backup chooses a consistent end point in
+ * all groups. A catalogue change at that time forces the backup to try again, so the delay helps the backup to finish.
+ * The delay is not needed for correctness. Thread-safe.
  */
 public final class CatalogueChangeDelayer {
-    /** The time after which a backup's hold expires unless it is renewed, in case the backup's client has gone away. */
+    /**
+     * How long a backup's request to delay catalogue changes stays in force unless it is renewed. The request expires
+     * so that a client that has disappeared cannot delay changes forever.
+     */
     private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private static final int MAX_WAITING = 1024;
@@ -22,7 +25,7 @@ public final class CatalogueChangeDelayer {
     private final MemberTiming timing;
     private final World.Worker worker;
 
-    /** The time at which each backup last renewed its hold, by backup number. */
+    /** The time at which each backup last asked for catalogue changes to be delayed, by backup number. */
     private final Map<Long, Long> holders = new ConcurrentHashMap<>();
 
     /** The delayed changes. Accessed only by the worker thread. */
@@ -62,8 +65,8 @@ public final class CatalogueChangeDelayer {
     }
 
     /**
-     * Runs a change on the worker thread once no backup holds changes back, or at the latest after a third of the
-     * request's remaining time.
+     * Runs a catalogue change on the worker thread as soon as no backup asks for changes to be delayed. The change
+     * waits for at most a third of the time that remains until its deadline.
      */
     public void delay(long deadlineNanos, Runnable change) {
         worker.execute(() -> {

@@ -6,11 +6,11 @@ import dev.coracle.internal.catalogue.CatalogueState;
 import java.util.Arrays;
 
 /**
- * The response to {@code CallKind.CATALOGUE}. If {@code needsCut} is false, the encoding is just the catalogue, which
- * clients of all releases can read.
+ * A host's response to a request for the catalogue of groups. If {@code needsCut} is false, only the catalogue is
+ * encoded, so that clients of all releases can read the response.
  *
- * @param needsCut whether a backup must be a {@link ConsistentBackup}, because the groups have effects or may be
- *     created and deleted
+ * @param needsCut whether a backup must be coordinated across the groups by a {@link ConsistentBackup}. This is the
+ *     case if the groups have effects (events, messages or timers), or may be created and deleted at run time
  */
 public record CatalogueReply(CatalogueState catalogue, boolean needsCut) {
     /**
@@ -20,7 +20,8 @@ public record CatalogueReply(CatalogueState catalogue, boolean needsCut) {
     private static final byte NEEDS_CUT = (byte) 0x80;
 
     /**
-     * Encodes a request for the catalogue. The request has a flag after the timeout, which older clients do not send.
+     * Encodes a request for the catalogue: the remaining timeout, followed by a flag that distinguishes this client
+     * from older ones, which send only the timeout.
      */
     public static byte[] request(long leftNanos) {
         return new ByteWriter().int64(leftNanos).bool(true).toByteArray();

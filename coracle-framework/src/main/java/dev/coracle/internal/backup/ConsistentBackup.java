@@ -15,18 +15,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Writes a consistent backup of hosted groups while they exchange messages, and are created, deleted and moved. The
- * backup contains no message that was received but not sent, and none that was acknowledged but not received. Blocks
- * the calling thread, and can be used only once.
+ * Writes a consistent backup of hosted groups, even while the groups exchange messages and are created, deleted or
+ * moved. Consistent means that every message that was received in the backup was also sent in it, and every message
+ * that was acknowledged was also received. An instance blocks the calling thread, and can be used only once.
  *
  * <ol>
- *   <li>Each group takes a snapshot, and retains the log entries after it. Further rounds repeat this for groups that
- *       are new, or whose snapshot has become unavailable.
- *   <li>Each group is advanced to a barrier number (a mark) that no group had reached when the catalogue was read. A
- *       group advances earlier if it receives a message or an acknowledgment from a group that has passed the barrier.
- *       A {@link CatalogueChangeDelayer} delays catalogue changes during this step.
- *   <li>If the catalogue still lists the same groups, each group's part of the backup is its snapshot and its entries
- *       before the barrier. Otherwise another round follows, which reuses the existing snapshots.
+ *   <li>Each group takes a snapshot, and retains the log entries after it. This step is repeated for groups that are
+ *       new, or whose snapshot has become unavailable.
+ *   <li>The backup chooses a barrier number (called a mark in the code) that no group has reached yet, and advances
+ *       every group to that number. A group advances on its own if it first receives a message or an acknowledgment
+ *       from a group that has passed the barrier. A {@link CatalogueChangeDelayer} delays changes to the catalogue of
+ *       groups during this step.
+ *   <li>If the catalogue still lists the same groups, the backup stores each group's snapshot and its log entries
+ *       before the barrier. Otherwise the steps are repeated, and the existing snapshots are reused.
  * </ol>
  */
 public final class ConsistentBackup {
@@ -40,16 +41,17 @@ public final class ConsistentBackup {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /**
-     * The maximum number of backoffs for a group that is not running. A group that has changed during the backup is
-     * probably starting, and gets the higher limit below.
+     * The maximum number of times that a backup waits for a group that is not running. A higher limit applies if the
+     * group has changed during the backup, because such a group is probably just starting.
      */
     private static final int MAX_PAUSES = 7;
 
     private static final int MAX_PAUSES_IF_CHANGED = 11;
 
     /**
-     * The minimum barrier number for each deleted group. This keeps a new barrier above those that other backups chose
-     * before a deletion, even if a host cannot report its current barrier.
+     * The amount by which each deletion of a group raises the minimum barrier number of a backup. A new backup thus
+     * chooses a higher barrier than any backup from before the deletion, even if a host cannot report its current
+     * barrier.
      */
     private static final long MARKS_PER_DELETION = 1 << 20;
 
@@ -76,7 +78,10 @@ public final class ConsistentBackup {
         parts = new ConsistentBackupParts(hosts, number);
     }
 
-    /** Writes the selected groups as a {@link HostBackupHeader}, and leaves the stream open. */
+    /**
+     * Writes a backup of the selected groups, in the format that {@link HostBackupHeader} describes. Leaves the stream
+     * open.
+     */
     public void write(OutputStream out) throws IOException, StorageException {
         try (parts) {
             HostBackupHeader head = cut();
@@ -96,8 +101,9 @@ public final class ConsistentBackup {
     }
 
     /**
-     * Reports each group that exchanges messages with a backed-up group but is missing from the backup. The groups
-     * themselves are asked, because they also know partners that no responsive host has in its catalogue.
+     * Passes a warning to {@code doubts} for each group that is missing from the backup although it exchanges messages
+     * with a group in the backup. The backed-up groups are asked for these partners, because the catalogues of the
+     * reachable hosts may not list them all.
      */
     private void nameMissing(List<String> groups, Consumer<String> doubts) throws IOException {
         Set<String> known = new HashSet<>(groups);
@@ -130,8 +136,8 @@ public final class ConsistentBackup {
                 if (maybeOpen(missing) && (selection.isSingle() || maybeMark())) {
                     return head;
                 }
-                // Start holding back catalogue changes once few groups are missing, or once the rounds no longer halve
-                // their number.
+                // Start delaying catalogue changes once only a few groups still lack a snapshot, or once a round fails
+                // to halve the number of such groups.
                 holding |= missing.size() <= SNAPSHOTS_AT_ONCE || missing.size() > lastMissing / 2;
                 lastMissing = missing.size();
                 renewHold();
@@ -169,8 +175,8 @@ public final class ConsistentBackup {
     private boolean maybeOpen(List<GroupRow> rows) throws IOException {
         for (int from = 0; from < rows.size(); from += SNAPSHOTS_AT_ONCE) {
             if (!parts.maybeOpen(rows.subList(from, Math.min(rows.size(), from + SNAPSHOTS_AT_ONCE)))) {
-                // Check the failure against the catalogue and continue. If each deleted group aborted the round, a long
-                // round would never finish.
+                // Continue if a catalogue change, such as a deleted group, explains the failure. If every deletion
+                // aborted the round, a long round might never finish.
                 parts.requireExplained(hosts.readCatalogue());
             }
             renewHold();
@@ -190,8 +196,9 @@ public final class ConsistentBackup {
     }
 
     /**
-     * Sets a common barrier in all groups, and returns whether their parts are now consistent with each other. Groups
-     * without effects exchange no messages, and are always consistent.
+     * Chooses the point in each group's log at which the backup ends, using a barrier number that all groups share.
+     * Returns whether the groups' data is consistent up to these points. Groups without effects need no barrier,
+     * because they exchange no messages.
      */
     private boolean maybeMark() throws IOException {
         long deleted = catalogue.deleted();

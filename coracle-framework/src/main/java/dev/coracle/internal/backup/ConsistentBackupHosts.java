@@ -12,18 +12,24 @@ import org.jspecify.annotations.Nullable;
  * futures advances simulated time.
  */
 public interface ConsistentBackupHosts {
-    /** Reads the catalogue. The read is linearizable unless {@link #doubts} returns non-null. */
+    /**
+     * Reads the catalogue of groups. The result is up to date (linearizable) if {@link #doubts} returns null, and may
+     * be stale otherwise.
+     */
     CatalogueState readCatalogue() throws IOException;
 
     /**
-     * Returns a consumer for warnings about groups that the backup lacks, or null as long as a majority of the hosts
-     * has confirmed every read of the catalogue.
+     * Returns null if a majority of the hosts has confirmed every read of the catalogue so far. Otherwise the backup
+     * may be missing groups, and this method returns a consumer for warnings about them.
      */
     default @Nullable Consumer<String> doubts() {
         return null;
     }
 
-    /** Returns the IDs of the hosts as of the last read of the catalogue, with the preferred source first. */
+    /**
+     * Returns the IDs of the hosts as of the last read of the catalogue. The host from which the backup should
+     * preferably be downloaded comes first.
+     */
     List<Long> ids();
 
     /**
@@ -35,8 +41,8 @@ public interface ConsistentBackupHosts {
     CompletableFuture<?> pause(long nanos);
 
     /**
-     * Returns a writer for groups on hosts of a release without effects, or null if no such host has been seen. Groups
-     * that run only on such hosts need no barrier.
+     * Returns a writer that backs up groups from hosts that run an older release, which does not support messages
+     * between groups. Returns null if no such host has been seen.
      */
     default HostBackupHeader.@Nullable GroupWriter older() {
         return null;

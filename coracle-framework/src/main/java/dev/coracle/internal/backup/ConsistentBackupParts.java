@@ -87,8 +87,8 @@ final class ConsistentBackupParts implements AutoCloseable {
     }
 
     /**
-     * Drops the parts whose replicas are no longer in the catalogue. Throws any earlier failure that the catalogue's
-     * changes do not explain.
+     * Discards the open snapshots of replicas that are no longer in the catalogue. Rethrows any earlier failure of a
+     * replica that the catalogue does not show as moved, replaced or deleted.
      */
     void follow(CatalogueState catalogue) throws IOException {
         requireExplained(catalogue);
@@ -106,9 +106,9 @@ final class ConsistentBackupParts implements AutoCloseable {
     }
 
     /**
-     * Takes snapshots of the given groups concurrently, and returns false if any has failed. Another host is tried only
-     * if a host does not run the group, and not after a failure, because taking the snapshot may be what crashed the
-     * replica.
+     * Takes snapshots of the given groups concurrently, and returns false if any snapshot has failed. If a host does
+     * not run a group, the next host is tried. After a failure no other host is tried, because taking the snapshot may
+     * have crashed the replica and could crash the others too.
      */
     boolean maybeOpen(List<GroupRow> rows) {
         for (boolean leaving : List.of(false, true)) {
@@ -135,8 +135,8 @@ final class ConsistentBackupParts implements AutoCloseable {
                 ByteReader in = new ByteReader(SnapshotDownloadStream.await(reply));
                 if (in.hasMore()) {
                     Part part = new Part(row, host, in.bool("begun"), in.int64("mark"), BackupHeader.decode(in.rest()));
-                    // Accept the part only from the expected replica. The host's catalogue may be older or newer than
-                    // the one used here.
+                    // Accept the snapshot only if it comes from the expected replica. The host may run a different
+                    // replica, because its catalogue may be older or newer than this backup's.
                     if (part.head.id() == source.memberId) {
                         parts.put(row.name(), part);
                     }
@@ -148,8 +148,8 @@ final class ConsistentBackupParts implements AutoCloseable {
     }
 
     /**
-     * Fetches each group's current barrier number, and returns whether all parts are still available. See
-     * {@link ConsistentBackupRequest.Step#PROBE}.
+     * Fetches each group's current backup barrier number. Returns false if the open snapshot of any group has become
+     * unavailable. See {@link ConsistentBackupRequest.Step#PROBE}.
      */
     boolean maybeProbe(long deleted) {
         return maybeUpdate(
@@ -162,8 +162,9 @@ final class ConsistentBackupParts implements AutoCloseable {
     }
 
     /**
-     * Ends each part just before the given barrier, and returns whether all parts are still available. A group that had
-     * no effects yet confirms afterwards that it still has none.
+     * Advances each group to the given backup barrier, and records the last log entry before the barrier as the end of
+     * that group's backup. A group that has never used effects only confirms that this is still true. Returns false if
+     * the open snapshot of any group has become unavailable.
      */
     boolean maybeMark(long mark) {
         Update ending = (part, in) ->
@@ -287,7 +288,7 @@ final class ConsistentBackupParts implements AutoCloseable {
             try {
                 SnapshotDownloadStream.await(reply);
             } catch (IOException e) {
-                // Ignore the error. Any part on that host fails when it is next used.
+                // Ignore the error. If the host has failed, the next request for one of its groups reports that.
             }
         }
     }

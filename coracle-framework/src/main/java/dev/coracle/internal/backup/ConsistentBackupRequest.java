@@ -17,31 +17,36 @@ public record ConsistentBackupRequest(Step step, long backup, String group, long
     /** The steps of a consistent backup. The names of the constants are part of the wire format. */
     public enum Step {
         /**
-         * Takes and opens a new snapshot. The response says whether the group has started to use effects, followed by
-         * its barrier number and a {@link BackupHeader}. It is empty if the replica is not running.
+         * Takes and opens a new snapshot of a group. The response has a flag that says whether the group has used
+         * effects, the group's current backup barrier number, and a {@link BackupHeader}. The response is empty if the
+         * replica is not running.
          */
         OPEN,
         /**
-         * Ends the group's part before a barrier, and returns the index of the part's last entry. With the barrier
-         * number 0, the step instead confirms that the group has not started to use effects.
+         * Advances a group to a backup barrier, and returns the index of the last log entry before the barrier, where
+         * the group's backup ends. If the barrier number is 0, this step only confirms that the group has never used
+         * effects.
          */
         MARK,
         /** Returns the next chunk of the snapshot. A short chunk is the last. */
         DATA,
         /**
-         * Returns the next entries, each prefixed by its length. An empty response is the last, and releases the
-         * group's part.
+         * Returns the group's next log entries, each prefixed by its length. After the last entry, the response is
+         * empty, and the host releases the group's snapshot and log.
          */
         ENTRIES,
         /** Keeps the backup from expiring. */
         RENEW,
         CLOSE,
-        /** Starts or renews a {@link CatalogueChangeDelayer}. Release 4d560711 supports neither this step nor those after it. */
+        /**
+         * Asks the host to start or continue delaying catalogue changes; see {@link CatalogueChangeDelayer}. Release
+         * 4d560711 does not support this step or the ones declared after it.
+         */
         HOLD,
         RESUME,
         /**
-         * Waits for the group to take back its messages to deleted groups. Then returns whether the group has started
-         * to use effects, and its current barrier number.
+         * Waits until a group has withdrawn its undelivered messages to deleted groups. The response says whether the
+         * group has used effects, and gives the group's current backup barrier number.
          */
         PROBE,
         /** Returns the groups and shard sets with which the group exchanges messages. */

@@ -50,10 +50,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
         final BackupSource.Opened snapshot;
         final InputStream data;
 
-        /**
-         * The index of the next entry to send. Entries are sent up to and including {@code last}, followed by one
-         * synthetic entry that records the version that the hosts require.
-         */
+        /** The index of the next log entry to send to the client. */
         long first;
 
         long last;
@@ -77,7 +74,10 @@ public final class ConsistentBackupSender implements AutoCloseable {
         /** The backup's parts, by group name. The thread that removes a part must release it. */
         final Map<String, Part> parts = new ConcurrentSkipListMap<>();
 
-        /** The number of snapshots in progress. The backup does not expire while there are any. */
+        /**
+         * The number of snapshots that are being taken for this backup. The backup does not expire while this number is
+         * positive.
+         */
         final AtomicInteger opening = new AtomicInteger();
 
         volatile long usedNanos;
@@ -269,8 +269,9 @@ public final class ConsistentBackupSender implements AutoCloseable {
     }
 
     /**
-     * Responds once the group has taken back its messages to deleted groups, which an operator would otherwise have to
-     * handle after a restore. At the deadline it responds anyway, since such a backup is better than none.
+     * Responds once the group has withdrawn its undelivered messages to deleted groups. If the backup contained these
+     * messages, an operator would have to handle them after a restore. At the deadline this method responds anyway,
+     * because such a backup is better than none.
      */
     private void probe(ConsistentBackupSource source, long deleted, long deadlineNanos, Reply<byte[]> reply) {
         if (source.addresses().hasSwept(deleted)

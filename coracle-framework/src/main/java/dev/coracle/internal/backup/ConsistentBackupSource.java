@@ -19,12 +19,13 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * The components of one replica that a {@link ConsistentBackup} needs in order to read a snapshot and the following
- * entries up to a barrier. Thread-safe.
+ * The components of one replica from which a {@link ConsistentBackup} reads a snapshot and the log entries that follow
+ * it. Thread-safe.
  *
- * @param required supplies the version that the hosts require, which the group's own log may not record
- * @param releaseFiles must be called once; until then the replica's files are kept, even if the replica is moved or
- *     deleted
+ * @param required supplies the minimum version that the cluster of hosts requires, which the group's own log may not
+ *     record
+ * @param releaseFiles allows the replica's files to be deleted, and must be called exactly once. Until then the files
+ *     are kept, even if the replica is moved or deleted
  */
 public record ConsistentBackupSource(
         BackupSource snapshots,
@@ -45,8 +46,8 @@ public record ConsistentBackupSource(
     }
 
     /**
-     * Advances the group to a backup barrier, unless the group has not started to use effects. Completes {@code reply}
-     * when this replica has applied the change.
+     * Proposes an entry that advances the group to the backup barrier number {@code mark}. The entry changes nothing if
+     * the group has never used effects. Completes {@code reply} when this replica has applied the entry.
      */
     void mark(long mark, long deadlineNanos, Reply<Long> reply) {
         EffectAdminTask task = new EffectAdminTask(EffectAdminTask.Action.MARK, "", new EffectId(0, mark, 0), control);

@@ -36,9 +36,9 @@ public final class GroupBackupFormat {
     private static final int VERSION = 1;
 
     /**
-     * Marks a backup that ends with the cluster kind. The marker replaces the header's first byte, which is the
-     * timestamp's high byte and otherwise always 0. Without it, looking for the kind in an older backup would consume,
-     * or wait for, bytes that do not belong to the backup.
+     * The value of the header's first byte in a backup that ends with the cluster kind. In older backups this byte is
+     * always 0, because it is the high byte of a timestamp. The reader needs this flag so that it does not read past
+     * the end of an older backup.
      */
     private static final byte KIND_FOLLOWS = 0x40;
 

@@ -84,7 +84,7 @@ public final class HostRestore {
         this.revisions = revisions;
     }
 
-    /** Adds the groups of a {@link HostBackupHeader}, and reads its header. */
+    /** Reads the {@link HostBackupHeader} of a backup of several groups, and adds those groups to this restore. */
     public void addHost(InputStream backup, Options wanted) throws IOException, StartException {
         HostBackupHeader head = HostBackupHeader.read(backup);
         for (GroupDeclaration declared : head.declarations()) {
@@ -302,7 +302,7 @@ public final class HostRestore {
                     .found(last, Math.max(world.timeMillis(), backup.timeMillis()), details, required);
         }
 
-        /** Appends an entry as committed, so that housekeeping can move it out of memory. */
+        /** Appends an entry and marks it as committed, which allows the log store to move the entry out of memory. */
         void commit(LogStore log, Entry entry) throws StorageException {
             makeRoom(log, entry.encodedSize());
             log.append(GROUP, new HardState(entry.term(), 0, entry.index()), List.of(entry));

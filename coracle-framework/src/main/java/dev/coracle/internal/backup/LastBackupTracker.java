@@ -16,8 +16,8 @@ public interface LastBackupTracker {
     long NOW = -1;
 
     /**
-     * Returns the time of the last known backup, without blocking. If this process has missed a later backup, it learns
-     * of that one soon after this call.
+     * Returns the time of the last backup that this process knows of, without blocking. The result may be stale, in
+     * which case it is updated in the background soon after this call.
      */
     Optional<Instant> time();
 

@@ -13,13 +13,13 @@ import java.util.List;
  */
 public enum RestoreStep {
     /**
-     * Plans the restore described by a {@link Request}. The response is the {@code CatalogueCommand.Found} to send with
-     * {@link #COMMIT}.
+     * Asks a host to plan the restore that a {@link Request} describes. The response is a
+     * {@code CatalogueCommand.Found} command, which the client later sends in the {@link #COMMIT} step.
      */
     PLAN,
     /**
-     * Starts the upload of a snapshot. In this step and all those up to {@link #END_LOG}, the request has the log's key
-     * and a sequence number that starts at 0 for each key.
+     * Starts the upload of a group's snapshot. In each upload step, from this one to {@link #END_LOG}, the request
+     * carries the key that identifies the uploaded log, and a sequence number that starts at 0 for each log.
      */
     BEGIN_SNAPSHOT,
     SNAPSHOT_DATA,

@@ -8,8 +8,10 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 
 /**
- * Finds the range of the effect digests in a backup. A restored member counts as having matched all of them, so an application with different
- * effects is refused at its start.
+ * Finds the range of the effect digests in a backup. An effect digest is a checksum in the log over the events,
+ * messages and timers that commands have produced. A restored member is treated as having already matched all digests
+ * in the backup. Therefore, if its application produces different effects when it replays the log, the member fails to
+ * start.
  */
 public final class RestoredDigests {
     private long last;
@@ -23,8 +25,8 @@ public final class RestoredDigests {
                     last = Math.max(last, digest.last());
                 }
             } catch (MalformedException e) {
-                // Ignore an entry that is damaged or of a later level. The backup's checksum or required version
-                // reports that.
+                // Ignore an entry that is corrupt or has a newer format. The restore detects both cases elsewhere, from
+                // the backup's checksum and its required version.
             }
         }
         return entry;

@@ -28,17 +28,19 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Writes the log with which a restored or recovered hosted group starts over, with a single replica as its only member.
+ * Writes the initial log of a hosted group that is restored from a backup or recovered after losing its majority. The
+ * group restarts with a single replica as its only member.
  *
  * @param id the member ID of that replica
- * @param log appends each entry as committed
+ * @param log receives the entries, and must append each one as committed
  */
 public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
     private static final long READ_BYTES = 1 << 20;
 
     /**
-     * The number of terms that are skipped to allow for elections after the last known term. It is small, because a
-     * later restore may have to exceed the result using only its clock.
+     * The number that is added to the last known term, in case the old cluster held further elections. The margin is
+     * small because a later restore may not know the resulting term, and must then exceed it with a term derived from
+     * the current time.
      */
     private static final long TERM_MARGIN = 100;
 
@@ -73,8 +75,8 @@ public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
     }
 
     /**
-     * Returns a member table with only this replica. The removed members are dropped too, because a new catalogue
-     * reuses their IDs, which could otherwise never be added.
+     * Returns a member table that lists only this replica. The record of removed members is cleared too, because the
+     * restored cluster reuses their IDs, and an ID that is recorded as removed can never be added again.
      */
     private MemberTable alone(MemberTable old) {
         MemberTable empty = new MemberTable(MemberIds.byId(), MemberIds.sorted(List.of()), 1, old.required());

@@ -103,9 +103,10 @@ public record RestoredLog(
     }
 
     /**
-     * Returns the last event to report for one group in a restore of several groups. A copy of a group that has no
-     * identity yet still names its original as the event source. Its last event is omitted if the original is restored
-     * too, so that the two reports do not conflict.
+     * Returns the last event to report for {@code group} after the groups in {@code restored} have been restored
+     * together. A group that was copied from another may still name the original group as its event source. In that
+     * case the result is empty if the original is restored too, so that only one last event is reported for that
+     * source.
      */
     public Optional<LastEvent> lastEventOf(String group, Collection<String> restored) {
         return Optional.ofNullable(lastEvent)

@@ -78,7 +78,8 @@ public final class SnapshotTaker {
 
             @Override
             public void failed(Failure failure) {
-                // An early failure, for example from overload, does not mean that there is no leader.
+                // A failure before the read's deadline, for example from overload, does not show that the cluster has
+                // no leader, so report it.
                 if (failure.kind() == Failure.Kind.STOPPED || route.nanoTime() - readDeadlineNanos < 0) {
                     reply.failed(failure);
                 } else {
@@ -89,8 +90,9 @@ public final class SnapshotTaker {
     }
 
     /**
-     * Takes a snapshot after the linearizable read has timed out. Each member is first asked whether it is the leader,
-     * because the read also times out if there is a leader but this member lags.
+     * Takes a snapshot of the local state if the cluster has no leader. Called after the linearizable read that
+     * normally precedes a snapshot has timed out. Because that read also times out when this member merely lags, this
+     * method first asks every member whether it is the leader.
      */
     private void takeUnconfirmed(LeaderTaskContext local, long deadlineNanos, Reply<SnapshotMetadata> reply) {
         List<CompletableFuture<Boolean>> leading =

@@ -30,15 +30,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the log entry that makes a restored store continue with small revision numbers. The store's snapshot and
- * entries must be passed to this object first.
+ * Creates the log entry that keeps a key-value store's revision numbers small after a restore. The caller must first
+ * pass the store's snapshot and entries through this object.
  *
- * <p>When an entry binds a store to a different cluster, the revision jumps to 1,000 times that entry's timestamp in
- * milliseconds. Normally the store's leader proposes this entry. This class writes it in advance with one hundredth of
- * the current time, which every version of the store applies in the same way.
+ * <p>When a store finds itself in a new cluster, its leader normally proposes a {@code Begin} command, which raises the
+ * revision to 1,000 times the entry's timestamp in milliseconds. This class writes that command in advance, with a
+ * timestamp of one hundredth of the current time, so the revision rises much less. Every version of the store applies
+ * the command in the same way.
  *
- * <p>The restore tools run without the store's classes, so this class duplicates two of the store's formats, which
- * never change: that command, and the start of a snapshot.
+ * <p>The restore tools run without the store's classes. This class therefore duplicates two of the store's formats,
+ * which never change: the {@code Begin} command and the start of a snapshot.
  */
 public final class StoreRevisionLimiter {
     private static final long LIMIT = 100_000_000_000_000L;
@@ -52,7 +53,10 @@ public final class StoreRevisionLimiter {
 
     private boolean otherApplication;
 
-    /** The command that bound the snapshot to its cluster, or null if there is none. */
+    /**
+     * The store's {@code Begin} command for the cluster that the snapshot belongs to, or null if the snapshot records
+     * no cluster.
+     */
     private @Nullable Binding ofSnapshot;
 
     private final List<Binding> ofLog = new ArrayList<>();
@@ -71,14 +75,20 @@ public final class StoreRevisionLimiter {
         otherApplication = !ClusterKinds.match(kind, ClusterKinds.STORE);
     }
 
-    /** Returns a new instance if the hosted group is a store and small revisions were requested, and null otherwise. */
+    /**
+     * Returns a new limiter if the hosted group is a key-value store and the restore should keep its revision numbers
+     * small. Returns null otherwise.
+     */
     public static @Nullable StoreRevisionLimiter ifWanted(StoreRevisions revisions, GroupTraits traits) {
         return revisions == StoreRevisions.SMALL && traits.kind().equals(ClusterKinds.STORE)
                 ? new StoreRevisionLimiter(ClusterKinds.STORE)
                 : null;
     }
 
-    /** Throws if small revisions were requested but none of the groups is a store. */
+    /**
+     * Throws if the restore should keep a key-value store's revision numbers small, but none of the groups is such a
+     * store.
+     */
     public static void requireStore(StoreRevisions revisions, Collection<GroupDeclaration> groups)
             throws StartException {
         if (revisions == StoreRevisions.SMALL

@@ -54,8 +54,9 @@ public final class VersionedSnapshotSource implements SnapshotStore.Source {
     }
 
     /**
-     * Returns the original snapshot without the change made by {@link #of}. This is needed if log entries follow the
-     * snapshot, because they must be applied under their original version.
+     * Returns the underlying snapshot, without the higher required version that {@link #of} writes into its header. A
+     * backup needs the unmodified snapshot if log entries follow it, because those entries must be applied under the
+     * version that was in force when they were written.
      */
     static BackupSource.Opened original(BackupSource.Opened opened) {
         return opened.source() instanceof VersionedSnapshotSource raised

@@ -28,8 +28,8 @@ public final class ClusterKinds {
     }
 
     /**
-     * Returns whether members of these two kinds may be in one cluster. Unlike in {@link #match}, the empty kind of an
-     * older member does not match a host.
+     * Returns whether members of these two cluster kinds may be in one cluster. The rules are those of {@link #match},
+     * except that the host kind is compatible only with itself, and not with the empty kind that older members report.
      */
     public static boolean mayShareCluster(String one, String other) {
         return match(one, other) && one.equals(HOST) == other.equals(HOST);

@@ -22,8 +22,8 @@ public record MemberLogger(String group) {
     }
 
     /**
-     * Logs a delay that the member's status also reports. A hosted replica logs it at debug level, because one slow
-     * host delays all groups simultaneously.
+     * Logs a warning that something is slow. A hosted replica logs it only at debug level, because one slow host would
+     * cause the same warning in all its groups.
      */
     public void delay(String text) {
         if (group.isEmpty()) {

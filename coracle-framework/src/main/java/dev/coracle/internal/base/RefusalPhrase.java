@@ -5,9 +5,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The refusals that a process recognizes by their message and reacts to. Released versions match on these exact
- * phrases, so the phrases are part of the wire format and must never change. They are written and recognized only here.
- * The rest of a message may change.
+ * Fixed phrases in error messages, which the receiving process searches for in order to recognize why a request was
+ * refused. Released versions match these exact phrases, so the phrases are part of the wire format and must never
+ * change. The rest of an error message may change.
  */
 public enum RefusalPhrase {
     /**
@@ -17,8 +17,8 @@ public enum RefusalPhrase {
     UNREADABLE_CALL("request of kind %s: "),
 
     /**
-     * The caller's certificate lacks the member role. An older release also responds with this to an unknown RPC type,
-     * which it assumes to be for members only.
+     * The caller's certificate lacks the member role. An older release also sends this phrase in response to an unknown
+     * RPC type, because it assumes that unknown types are reserved for members.
      */
     NOT_A_MEMBERS_CERTIFICATE("the certificate is not that of a member"),
 
@@ -32,8 +32,8 @@ public enum RefusalPhrase {
     FORMER_HOST_NEEDED("without it these groups would lose their majority"),
 
     /**
-     * A leader of release 86047c16 refuses a member because of where the state machine is stored. That release assumes
-     * that every format level above 3 means a disk-based state machine.
+     * A leader of release 86047c16 refuses a member because it believes that only one of them has a disk-based state
+     * machine. That release wrongly assumes that every format level above 3 means a disk-based state machine.
      */
     MACHINE_ON_HEAP("has its state machine on the heap"),
 
@@ -80,8 +80,8 @@ public enum RefusalPhrase {
     }
 
     /**
-     * Extracts the cluster ID from a refusal message. An older member reveals its cluster ID only when it refuses a
-     * call meant for another cluster.
+     * Extracts the cluster ID from the error message with which a member refused a call meant for another cluster. This
+     * is the only way to learn the cluster ID of a member of an older release.
      */
     public static OptionalLong clusterIdIn(String text) {
         Matcher id = CLUSTER_ID.matcher(text);

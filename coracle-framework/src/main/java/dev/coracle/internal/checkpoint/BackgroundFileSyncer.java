@@ -24,8 +24,8 @@ final class BackgroundFileSyncer {
     private final Executor worker;
 
     /**
-     * Whether a sync task is queued. There is at most one, and it syncs a single file, so that other work on the same
-     * thread is not starved.
+     * Whether a sync task is queued. Only one task is queued at a time, and each task syncs a single file, so that
+     * other work on the worker thread is not starved.
      */
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
@@ -38,7 +38,7 @@ final class BackgroundFileSyncer {
     /** The stream position at which the writing thread last synced a partially written file. */
     private long caughtUpAt;
 
-    /** The number of files synced so far. Written while holding {@code this}, as is {@link #failure}. */
+    /** The number of files synced so far. Written only while holding the lock on {@code this}. */
     private volatile int synced;
 
     /** The first sync failure. It is remembered because a second sync could succeed even though pages were lost. */

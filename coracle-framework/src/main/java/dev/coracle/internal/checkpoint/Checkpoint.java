@@ -41,8 +41,9 @@ record Checkpoint(FileTree tree, CheckpointFileList list) {
     }
 
     /**
-     * Returns a description of what is wrong with a file, or null if nothing is. The checksum is verified only if
-     * {@code read} is true, or if the file is not older than the checkpoint's directory.
+     * Returns a description of what is wrong with a file, or null if the file is intact. The file's checksum is
+     * verified if {@code read} is true, or if the file may have been modified since the checkpoint's directory was
+     * written. Otherwise only its existence and size are checked.
      */
     @Nullable
     String faultOf(CheckpointFileList.File file, boolean read) throws IOException {

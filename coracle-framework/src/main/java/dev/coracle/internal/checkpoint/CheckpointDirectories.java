@@ -22,8 +22,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Manages the directories of a member's checkpoints, which are named {@code INDEX-CHECKSUM}. Each directory is filled
- * under a temporary name, and is made durable before a {@code .snap} file refers to it. A directory is kept as long as
- * its index is held, or a {@code .snap} file refers to it or could reappear after a power failure. Thread-safe.
+ * under a temporary name, and is made durable before a {@code .snap} file refers to it. Thread-safe.
+ *
+ * <p>A directory is deleted only when no {@link Hold} protects it and no {@code .snap} file refers to it. The deletion
+ * of the {@code .snap} file must be durable first, because the file could otherwise reappear after a power failure.
  */
 public final class CheckpointDirectories implements AutoCloseable {
     /** The name of the subdirectory of the data directory that holds the checkpoints. */
@@ -45,8 +47,8 @@ public final class CheckpointDirectories implements AutoCloseable {
     private final SuspectFileTracker suspects = new SuspectFileTracker();
 
     /**
-     * The open holds, each of which protects the checkpoints of one index from deletion. Guarded by {@code this}, as is
-     * {@link #temporaries}.
+     * The open {@link Hold} objects, each of which protects the checkpoints at one log index from deletion. Guarded by
+     * {@code this}.
      */
     private final List<Hold> holds = new ArrayList<>();
 
@@ -67,8 +69,8 @@ public final class CheckpointDirectories implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * Protects all checkpoint directories of one index from deletion. Closing the hold deletes the directories that are
-     * no longer needed.
+     * A handle that protects all checkpoint directories at one log index from deletion. Closing the handle deletes the
+     * directories that are no longer needed.
      */
     final class Hold implements AutoCloseable {
         private final long index;
@@ -77,7 +79,10 @@ public final class CheckpointDirectories implements AutoCloseable {
             this.index = index;
         }
 
-        /** Returns an unused temporary path for a checkpoint directory that will be published later. */
+        /**
+         * Returns an unused temporary path in which a new checkpoint can be written before it is renamed to its final
+         * name.
+         */
         FileTree newTemporary() throws IOException {
             synchronized (CheckpointDirectories.this) {
                 requireOpen();
@@ -144,9 +149,9 @@ public final class CheckpointDirectories implements AutoCloseable {
     }
 
     /**
-     * Returns the checkpoint that a {@code .snap} file refers to. Returns null if the snapshot is not a checkpoint, or
-     * if the {@code .snap} file itself contains the files, as it does when it was received by a version without
-     * checkpoints.
+     * Returns the checkpoint that a {@code .snap} file refers to, or null if there is none. There is none if the
+     * snapshot is not a checkpoint, or if the checkpoint's files are embedded in the {@code .snap} file. Versions
+     * without checkpoint support store a received checkpoint in that embedded form.
      */
     @Nullable
     Checkpoint namedBy(SnapshotStore.Source source, CheckpointManifest manifest) {
@@ -206,8 +211,9 @@ public final class CheckpointDirectories implements AutoCloseable {
     }
 
     /**
-     * Called when the leader's checkpoint does not fit on the disk. Requests a new local snapshot if that would free
-     * space. A lagging member applies no entries, so it would otherwise never take one.
+     * Handles the case that a checkpoint from the leader does not fit on the disk. Requests a new local snapshot if
+     * replacing the current checkpoint would free space. The request is necessary because a member that waits for the
+     * leader's checkpoint applies no entries, and so never reaches its next regular snapshot.
      */
     void onLackOfRoom() {
         Checkpoint newest = newest();
@@ -272,8 +278,8 @@ public final class CheckpointDirectories implements AutoCloseable {
     }
 
     /**
-     * Renames a corrupt file so that no later start uses it. No further checkpoint is published, because it would
-     * contain the same file.
+     * Renames a corrupt checkpoint file so that the member does not use it at its next start. Also stops this object
+     * from publishing further checkpoints, because they would contain the same corrupt file.
      */
     synchronized void setAside(Checkpoint checkpoint, CheckpointFileList.File file) throws IOException {
         requireOpen();

@@ -11,8 +11,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits a stream into the files of a checkpoint, and verifies each file's checksum. The files' directories must exist.
- * Nothing is synced.
+ * An output stream that splits the concatenated contents of a checkpoint into its individual files, and verifies each
+ * file's checksum. The files' directories must already exist. The files are not synced to disk.
  */
 final class CheckpointFileExtractor extends OutputStream {
     private final FileTree target;
@@ -47,7 +47,7 @@ final class CheckpointFileExtractor extends OutputStream {
         }
     }
 
-    /** Writes the leading bytes that belong to the current file, and returns their number. */
+    /** Writes as many of the given bytes as belong to the current file, and returns the number of bytes written. */
     private int append(byte[] bytes, int offset, int length) throws IOException {
         CheckpointFileList.File file = files.get(done);
         if (open == null) {

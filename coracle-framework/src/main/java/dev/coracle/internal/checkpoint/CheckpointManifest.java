@@ -11,10 +11,13 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Incrementally parses the part of a snapshot stream that precedes a checkpoint's files: the snapshot header and the
- * {@link CheckpointFileList}. Input may arrive in chunks of any size. For a snapshot that is not a checkpoint, the manifest ends
- * after the header's version. The effects section between the header and the list is counted but not buffered, since it
- * may be large.
+ * Incrementally parses a snapshot's manifest, which is the part of a snapshot stream that precedes a checkpoint's
+ * files. The manifest consists of the snapshot header, an optional section with pending effects (events, messages and
+ * timers), and the {@link CheckpointFileList}. The effects section is skipped rather than buffered, because it may be
+ * large.
+ *
+ * <p>Input may arrive in chunks of any size. If the snapshot is not a checkpoint, parsing stops after the header's
+ * version number.
  */
 final class CheckpointManifest {
     private static final int SECTIONS = SnapshotHeader.SECTIONS + 1;
@@ -22,10 +25,7 @@ final class CheckpointManifest {
 
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
-    /**
-     * The number of buffered bytes at which the next field is complete. A field is the version, a section's length, or
-     * the last section.
-     */
+    /** The size that the buffer must reach before the next field of the manifest can be parsed. */
     private int fieldEnd = SnapshotHeader.PREFIX_BYTES;
 
     /** The number of fields that have been parsed. */
@@ -33,7 +33,10 @@ final class CheckpointManifest {
 
     private @Nullable CheckpointFileList files;
 
-    /** The offset of the effects section, which equals the header's size, or -1 if there is no such section. */
+    /**
+     * The offset of the section with pending effects, which directly follows the snapshot header, or -1 if the snapshot
+     * has no such section.
+     */
     private int effectsAt = -1;
 
     private final ChunkedSection.Scanner effects = new ChunkedSection.Scanner();
@@ -74,7 +77,7 @@ final class CheckpointManifest {
         }
     }
 
-    /** Consumes the leading bytes that belong to the manifest, and returns their number. */
+    /** Consumes as many of the given bytes as belong to the manifest, and returns the number of bytes consumed. */
     int add(byte[] source, int offset, int length) throws IOException {
         int taken = 0;
         while (taken < length && !isComplete()) {

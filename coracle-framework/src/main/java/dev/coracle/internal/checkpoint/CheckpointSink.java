@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores a snapshot that arrives as a single stream. The manifest is written to the {@code .snap} file, and the files
- * to a checkpoint directory. A snapshot that is not a checkpoint is written entirely to the {@code .snap} file.
+ * Stores a snapshot that arrives as a single stream. For a checkpoint, the manifest (the header and the list of files)
+ * is written to the {@code .snap} file, and the files are written to a checkpoint directory. Any other snapshot is
+ * written entirely to the {@code .snap} file.
  */
 final class CheckpointSink implements SnapshotStore.Sink {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -27,8 +28,8 @@ final class CheckpointSink implements SnapshotStore.Sink {
     private @Nullable Receiving receiving;
 
     /**
-     * Whether a write is in progress or has failed. A failure is remembered because the caller of that write may have
-     * swallowed the exception.
+     * Whether a write has started but not succeeded. This flag prevents an incomplete snapshot from being committed
+     * even if the writer ignored the exception.
      */
     private boolean broken;
 
@@ -113,8 +114,8 @@ final class CheckpointSink implements SnapshotStore.Sink {
         if (receiving != null) {
             receiving.unpacker().finish();
             receiving.sync().finish();
-            // Update the directory's modification time. Files that are newer than their directory would be verified at
-            // every start.
+            // Update the directory's modification time, because at every start the member verifies the checksums of
+            // files that are newer than their directory.
             receiving.temporary().touch();
             hold.publish(receiving.temporary(), receiving.list());
         }

@@ -42,14 +42,17 @@ public final class CheckpointSnapshotStore implements SnapshotStore {
         this.syncer = syncer;
     }
 
-    /** Returns a store whose snapshots consist only of the manifest, for the member's own node. */
+    /**
+     * Returns the snapshot store for the member's own Raft node. A checkpoint's stream in this store contains only the
+     * header and the list of files, because the node uses the files in place.
+     */
     public static SnapshotStore forNode(CheckpointDirectories checkpoints) {
         return new CheckpointSnapshotStore(checkpoints, false, Runnable::run, task -> {});
     }
 
     /**
-     * Returns a read-only store of manifests, for a process that has not locked the data directory and so must change
-     * nothing.
+     * Returns a read-only snapshot store for a process that has not locked the data directory. A checkpoint's stream in
+     * this store contains only the header and the list of files.
      */
     public static SnapshotStore forReading(Disk disk, FileSnapshotStore snapshots) {
         CheckpointDirectories checkpoints = new CheckpointDirectories(disk, snapshots);
@@ -57,16 +60,18 @@ public final class CheckpointSnapshotStore implements SnapshotStore {
         return forNode(checkpoints);
     }
 
-    /** Returns a store whose snapshots include the contents of the files, for a stopped member. */
+    /**
+     * Returns a snapshot store for a stopped member, in which a checkpoint's stream includes the contents of its files.
+     */
     public static SnapshotStore forStreams(CheckpointDirectories checkpoints) {
         return new CheckpointSnapshotStore(checkpoints, true, Runnable::run, task -> {});
     }
 
     /**
-     * Returns a store whose snapshots include the contents of the files, for a running member.
+     * Returns a snapshot store for a running member, in which a checkpoint's stream includes the contents of its files.
      *
-     * @param worker syncs received files and deletes checkpoints, because a transfer may end on a thread that must not
-     *     block
+     * @param worker the executor that syncs received files and deletes checkpoints, so that this work never blocks a
+     *     transfer's thread
      */
     public static SnapshotStore forStreams(CheckpointDirectories checkpoints, Executor worker) {
         return new CheckpointSnapshotStore(checkpoints, true, worker, worker);

@@ -11,9 +11,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Reads and writes the file in a checkpoint that lists, one per line, the files that the state machine copied rather
- * than hard-linked. At startup these files are always copied, whatever {@code neverChanges} returns, so a bug in that
- * method alone cannot corrupt the checkpoint. The state machine never sees the list.
+ * Reads and writes a text file in a checkpoint that names the files that the state machine copied into the checkpoint
+ * rather than hard-linked. When the state is restored, these files are always copied back, even if the state machine's
+ * {@code neverChanges} method returns true for them. This keeps a bug in that method from corrupting the checkpoint.
  */
 final class CopiedFileList {
     static final String NAME = ".coracle-copies";

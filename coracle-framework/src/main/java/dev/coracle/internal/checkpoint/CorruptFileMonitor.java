@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class CorruptFileMonitor {
 
-    /** The number of election timeouts between checks. Checks are infrequent because each reads the file. */
+    /**
+     * The interval between two checks of a suspect file, in election timeouts. The interval is long because each check
+     * reads the whole file.
+     */
     private static final int ELECTION_TIMEOUTS_PER_LOOK = 5;
 
     private final CheckpointDirectories checkpoints;

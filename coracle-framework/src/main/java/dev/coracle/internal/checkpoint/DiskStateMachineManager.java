@@ -42,15 +42,15 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
 
     private boolean open;
 
-    /** The most recent pinned state that is not a checkpoint. At most one is in use at a time. */
+    /**
+     * The most recently pinned snapshot or digest of the state machine, or null if there is none. Checkpoints are not
+     * tracked here.
+     */
     private @Nullable RevocablePin pin;
 
     private volatile long fileBytes;
 
-    /**
-     * Whether an oversized checkpoint is being replaced. The next field records that the newest checkpoint is such a
-     * replacement, which is then not replaced again.
-     */
+    /** Whether a new checkpoint is being taken in order to replace an oversized one and free disk space. */
     private volatile boolean shrinking;
 
     private volatile boolean shrunk;
@@ -112,7 +112,10 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
         shrinking = false;
     }
 
-    /** Returns whether a checkpoint keeps hard links to files that the state machine has since deleted. Thread-safe. */
+    /**
+     * Returns whether a checkpoint keeps hard links to files that the state machine has since deleted, and so wastes
+     * disk space. Thread-safe.
+     */
     private boolean keepsDeletedFiles(Checkpoint checkpoint) {
         try {
             Set<String> copies = CopiedFileList.read(checkpoint);
@@ -226,8 +229,9 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
             if (old.isPresent()) {
                 return old.get();
             }
-            // Delay the first checkpoint until a majority has reported where it keeps its state. The checkpoint
-            // compacts the log that members with on-heap state machines would need to catch up.
+            // Delay the first checkpoint until a majority of the voters has reported whether their state machines are
+            // on disk or on the heap. An on-heap member cannot read a checkpoint, and the checkpoint would compact the
+            // log entries that such a member needs to catch up.
             if (fileBytes == 0 && !member.others().isMajorityKnown()) {
                 return unavailable("too few voters have answered to know that they can read a checkpoint, and this"
                         + " DiskStateMachine does not implement snapshot. Start the other members");
@@ -240,8 +244,9 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
     }
 
     /**
-     * Pins the data that a verification compares. While some members may still have on-heap state machines, the
-     * snapshot is preferred to the digest, so that all members compare the same form.
+     * Captures the data that is compared between members to verify that their states are equal. Normally this is the
+     * state machine's digest. While some members may still have on-heap state machines, the snapshot is used instead,
+     * so that all members compare data in the same format.
      */
     @Override
     public Optional<StateMachine.PinnedState> pinDigest(CompatibilityVersion required) {
@@ -251,8 +256,9 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
     }
 
     /**
-     * Pins the state in the snapshot format of an on-heap state machine. If the state machine does not support that
-     * format, returns empty, or a state that fails when written if some member needs the format.
+     * Captures the state in the snapshot format that on-heap state machines use. If the state machine does not support
+     * that format, the result is normally empty. However, if a member is known to need that format, the result is a
+     * state that throws an explanatory error when it is written.
      */
     private Optional<StateMachine.PinnedState> forHeap() {
         Optional<StateMachine.PinnedState> snapshot = snapshot();

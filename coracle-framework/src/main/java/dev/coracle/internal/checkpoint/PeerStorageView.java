@@ -7,12 +7,12 @@ import java.util.OptionalLong;
  * whether they are healthy. Implementations are thread-safe and never block.
  */
 public interface PeerStorageView {
-    /** Returns whether a majority of the voters has reported where they keep their state. */
+    /** Returns whether a majority of the voters has reported whether their state is on disk or on the heap. */
     boolean isMajorityKnown();
 
     /**
-     * Returns whether it is still worth waiting for a majority to report where they keep their state. Returns false
-     * after a few election timeouts. Called by only one thread.
+     * Returns whether this member should keep waiting for a majority of the voters to report whether their state is on
+     * disk or on the heap. The wait ends after a few election timeouts. Only one thread may call this method.
      */
     boolean awaitsMajority();
 

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class PinnedCheckpoint implements StateMachineSnapshotter.PinnedFiles {
     /**
-     * The number of bytes that may be copied instead of linked without a warning. A storage engine may link small files
-     * that the state machine does not declare as unchanging.
+     * The maximum number of bytes that a checkpoint may copy instead of hard-linking before a warning is logged. Some
+     * copying is normal, because a storage engine may link small files that the state machine does not declare as
+     * immutable.
      */
     private static final long NEGLIGIBLE_BYTES = 1 << 20;
 
@@ -52,8 +53,10 @@ final class PinnedCheckpoint implements StateMachineSnapshotter.PinnedFiles {
     private @Nullable FileTree stage;
 
     /**
-     * The checkpoint's files as they were before the next command was applied, and the names of those that are copies
-     * rather than hard links.
+     * A checkpoint as the state machine created it.
+     *
+     * @param files the attributes of the checkpoint's files, recorded before the next command was applied
+     * @param copies the names of the files that are copies rather than hard links
      */
     private record Taken(FileTree tree, SortedMap<String, Disk.Attributes> files, Set<String> copies) {}
 
@@ -98,8 +101,9 @@ final class PinnedCheckpoint implements StateMachineSnapshotter.PinnedFiles {
     }
 
     /**
-     * Replaces hard links to mutable files with copies, and returns the names of all files that are not shared. A file
-     * stays shared only if the state machine has linked it and also declares that it never changes.
+     * Replaces the checkpoint's hard links to mutable files with copies, so that later writes by the state machine
+     * cannot change the checkpoint. A link is kept only if the state machine declares that the file never changes.
+     * Returns the names of all files in the checkpoint that are copies.
      */
     private Set<String> separateCopies(FileTree tree, DiskStateMachine<?, ?> machine) throws IOException {
         Set<String> copies = new TreeSet<>();
@@ -115,7 +119,8 @@ final class PinnedCheckpoint implements StateMachineSnapshotter.PinnedFiles {
             copies.add(name);
             copiedBytes += file.getValue().size();
             if (file.getValue().identity() == null) {
-                // Without a file identity, the file may be a hard link. Copy it unless it never changes.
+                // The file system cannot tell whether this file is a hard link, so copy the file unless it never
+                // changes.
                 if (!neverChanges) {
                     tree.separate(name);
                 }
@@ -126,8 +131,8 @@ final class PinnedCheckpoint implements StateMachineSnapshotter.PinnedFiles {
                     working.warnOfCopies("neverChanges is false for " + name);
                 }
             } else if (neverChanges && working.has(name)) {
-                // Warn only if the working directory has this file. Otherwise it may be a link whose original the
-                // engine has just deleted.
+                // Warn about the copy only if the working directory still has this file. If not, the file was probably
+                // a hard link whose original the storage engine has just deleted.
                 working.warnOfCopies("the checkpoint has a copy of " + name);
             }
         }
@@ -183,8 +188,8 @@ final class PinnedCheckpoint implements StateMachineSnapshotter.PinnedFiles {
                     if (shared) {
                         throw stopNow(reason);
                     }
-                    // Stop only after the new checkpoint is recorded. It has an intact copy of the file, from which a
-                    // fixed application can start.
+                    // Stop the member only after the new checkpoint is recorded. The new checkpoint has an intact copy
+                    // of the modified file, so the application can start from it once its bug is fixed.
                     checkpoints.afterNextPurge(() -> stop.accept(reason));
                 }
                 if (shared) {
@@ -200,8 +205,8 @@ final class PinnedCheckpoint implements StateMachineSnapshotter.PinnedFiles {
         try {
             next.tree().sync(name);
         } catch (IOException e) {
-            // Stop the member if a shared file fails to sync. The OS may have dropped the dirty pages, and the next
-            // sync would succeed without them.
+            // Stop the member if a file that is hard-linked to the live state fails to sync. The OS may have dropped
+            // the dirty pages, and the next sync would succeed without them.
             throw next.copies().contains(name)
                     ? e
                     : stopNow(new StorageException(

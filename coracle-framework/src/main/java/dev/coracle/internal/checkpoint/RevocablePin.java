@@ -7,8 +7,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * Wraps a pinned state so that its use can be aborted. The state may use native handles of its state machine, so any
- * write must end before the state machine is closed.
+ * Wraps a point-in-time view of a state machine so that writing the view can be aborted. The view may use the state
+ * machine's native handles, so any write must end before the state machine is closed.
  */
 final class RevocablePin implements StateMachine.PinnedState {
     private final StateMachine.PinnedState state;

@@ -7,9 +7,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the checkpoint files for which a read or a check has failed. A snapshot that contains such a file can be
- * opened only if the file passes a new check. As a result, the node takes a new checkpoint, and transfers and backups
- * fail before sending any data. Thread-safe.
+ * Tracks the checkpoint files that may be corrupt because a read or a checksum check has failed. A snapshot that
+ * contains such a file can be opened only if the file passes a new check. If the check fails, transfers and backups
+ * fail before they send any data, and the node takes a new checkpoint. Thread-safe.
  */
 final class SuspectFileTracker {
     private final Set<CheckpointFileList.File> files = ConcurrentHashMap.newKeySet();
@@ -17,8 +17,8 @@ final class SuspectFileTracker {
     private volatile @Nullable String lastingFault;
 
     /**
-     * Returns the reason why no checkpoint can be sent, as last determined by the {@link CorruptFileMonitor}, or null if there
-     * is none. The cached reason avoids reading the file again.
+     * Returns a description of the corrupt or unreadable file that prevents this member from sending checkpoints, or
+     * null if there is none. The description is cached from the last check by the {@link CorruptFileMonitor}.
      */
     @Nullable
     String lastingFault() {

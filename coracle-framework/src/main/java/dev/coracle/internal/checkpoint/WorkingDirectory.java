@@ -28,8 +28,8 @@ public final class WorkingDirectory {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /**
-     * The subdirectory that the state machine uses if the working directory has other contents, such as
-     * {@code lost+found}.
+     * The name of the subdirectory in which the state machine keeps its files if the working directory also contains
+     * other entries, such as {@code lost+found}.
      */
     private static final String SUBDIRECTORY = "work";
 
@@ -47,7 +47,10 @@ public final class WorkingDirectory {
     private final Path root;
     private final CheckpointDirectories checkpoints;
 
-    /** The state machine's files. Does not change after the first {@link #clear}. */
+    /**
+     * The directory tree that holds the state machine's files. This reference does not change after the first call to
+     * {@link #clear}.
+     */
     private volatile FileTree tree;
 
     private boolean claimed;
@@ -126,7 +129,10 @@ public final class WorkingDirectory {
         }
     }
 
-    /** Refuses a link or mount through which emptying the directory would delete the member's data. */
+    /**
+     * Throws if the working directory is a link or mount that contains the member's log, snapshots or lock file,
+     * because emptying the directory would delete them.
+     */
     private void requireOwnPlace() throws IOException, StorageException {
         Path real = disk.realPath(root);
         Disk.Attributes own = disk.attributes(real);
@@ -185,8 +191,8 @@ public final class WorkingDirectory {
     }
 
     /**
-     * Fills the directory from a checkpoint. A file is hard-linked if it never changes and the state machine linked it
-     * into the checkpoint. All other files are copied.
+     * Fills the working directory from a checkpoint. A file is hard-linked if the state machine declares that it never
+     * changes, and had originally hard-linked it into the checkpoint. All other files are copied.
      */
     void fill(Checkpoint checkpoint, Predicate<String> neverChanges) throws IOException, StorageException {
         tree.createDirectories(checkpoint.list());

@@ -35,8 +35,8 @@ final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocat
     private volatile int shards;
 
     /**
-     * The first location found in the current cluster. Its group ID distinguishes this group from a later group with
-     * the same name. Written only by the worker thread.
+     * The first location that was found for the group in the current cluster. The group ID in this location is used to
+     * detect that the group was deleted and recreated with the same name. Written only by the worker thread.
      */
     private volatile @Nullable Place first;
 
@@ -66,7 +66,7 @@ final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocat
         return deleted;
     }
 
-    /** Returns whether this locator is bound to an older group that had the same name as the given group. */
+    /** Returns whether the given group is a newer group with the same name as the one that this locator has located. */
     boolean precedes(GroupRow row) {
         Place known = first;
         return known != null && known.rootId == cluster.id() && known.row.id() < row.id();
@@ -131,8 +131,8 @@ final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocat
 
     @Override
     public GroupLocationResolver.Lookup beginLookup() {
-        // Only requests that are already waiting may be failed by this lookup. Its result may be out of date for later
-        // requests.
+        // Record the requests that are waiting now, because a failed lookup may fail only these. For requests that
+        // arrive later, the lookup's result may already be out of date.
         List<RetryingRequest<?>> waiting = parked.list();
         return new GroupLocationResolver.Lookup() {
             @Override

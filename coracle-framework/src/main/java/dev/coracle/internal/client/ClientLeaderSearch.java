@@ -20,13 +20,13 @@ import java.util.concurrent.TimeUnit;
  */
 final class ClientLeaderSearch {
     /**
-     * The kind of member to search for, and the time after which the search accepts a fallback instead of waiting for
-     * more responses.
+     * The kind of member that a search looks for. Each goal has a time limit, after which the search settles for a less
+     * suitable member.
      */
     enum Goal {
         /**
-         * Finds the leader, or as a fallback a member that can relay to the leader. The wait is long enough for a
-         * frozen leader to be replaced.
+         * Finds the leader. If the leader does not respond in time, the search accepts a member that can forward
+         * requests to it. The time limit is long enough for the cluster to replace a frozen leader.
          */
         LEADER(2500),
         /** Finds a member that knows the leader, or as a fallback any member. */
@@ -58,8 +58,8 @@ final class ClientLeaderSearch {
         }
 
         /**
-         * Returns the failure kind: {@code NO_LEADER}, unless the errors show an overload or a misconfiguration, which
-         * should fail requests immediately.
+         * Returns the kind of failure to report. Normally this is {@code NO_LEADER}, so that requests keep waiting. If
+         * the errors show an overload or a misconfiguration, it is a kind that fails requests immediately.
          */
         Failure.Kind kind() {
             return kind;
@@ -148,11 +148,11 @@ final class ClientLeaderSearch {
     }
 
     private void useFallback() {
-        // Discard responses from other clusters. They can come from leaderless members that responded before the client
-        // was bound.
+        // Discard responses from other clusters. Members without a leader may have sent them before this client learned
+        // its cluster's ID.
         replies.values().removeIf(reply -> cluster.id() != 0 && reply.clusterId() != cluster.id());
-        // Use a relay only if its leader is unreachable. If that leader responded to this search, it has denied being
-        // the leader.
+        // Send requests through a follower only if the leader that it names is unreachable. If that leader had been
+        // reachable and confirmed its role, the search would already have ended.
         replies.values().stream()
                 .filter(reply ->
                         reply.knowsLeader() && !replies.containsKey(reply.list().leaderAddress()))
@@ -168,8 +168,8 @@ final class ClientLeaderSearch {
         if (result.isDone()) {
             return;
         }
-        // Do not switch to a restored cluster if any member is overloaded, because that member may still belong to the
-        // old cluster.
+        // Do not switch to a restored cluster if any member reported an overload, because such a member may belong to
+        // the old cluster, which would then still be running.
         List<String> foreign =
                 failures.values().stream().anyMatch(ClientLeaderSearch::isOverloaded) ? List.of() : otherClusters();
         var unused = cluster.followRestored(foreign, repliesBefore).whenComplete((reply, error) -> {
@@ -199,8 +199,9 @@ final class ClientLeaderSearch {
     }
 
     /**
-     * Returns whether an error shows that the client is misconfigured. A response from a different cluster counts only
-     * while the client is unbound, because later it may just mean that a member's address was reused.
+     * Returns whether an error shows that the client is misconfigured. A response from an unexpected cluster shows this
+     * only if the client has not yet found its own cluster. Later, such a response may just mean that a former member's
+     * address was reused.
      */
     private boolean isMisconfigured(Throwable error) {
         return RpcCalls.isOtherCluster(error)

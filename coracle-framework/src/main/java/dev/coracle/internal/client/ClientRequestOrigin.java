@@ -24,8 +24,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shared core of a client outside the cluster. It holds the client's cluster binding, its peers and its route to
- * the leader. Thread-safe.
+ * The shared core of a client that runs outside the cluster. It tracks which cluster the client belongs to, the
+ * connections to that cluster's members, and the route to the leader. Thread-safe.
  */
 public final class ClientRequestOrigin implements RequestOrigin {
     /** How long a member may be unresponsive before an idempotent request is retried. */
@@ -120,7 +120,7 @@ public final class ClientRequestOrigin implements RequestOrigin {
         return null;
     }
 
-    /** Fails this route's requests and the in-flight calls of all groups, and closes the worker and the transport. */
+    /** Fails all pending requests, including those to hosted groups, and closes the worker thread and the transport. */
     public void close() {
         closed = true;
         peers.close();

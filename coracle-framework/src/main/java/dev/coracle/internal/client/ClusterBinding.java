@@ -28,12 +28,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Binds a client to one cluster and tracks that cluster's members. The first acceptable response that names a leader
- * fixes the cluster ID. A leader is required because a leftover member of a lost cluster may keep responding
- * indefinitely. On hosts, the leader of any group is sufficient. Afterwards only {@link #followRestored} changes the
- * ID.
+ * Binds a client to one cluster, and tracks that cluster's members. The client is bound to the cluster ID in the first
+ * acceptable response that names a leader. Responses without a leader do not bind the client, because they may come
+ * from a leftover member of a lost cluster. In a cluster of hosts, a leader of any group is sufficient. Afterwards, the
+ * ID changes only if {@link #followRestored} switches to a restored cluster.
  *
- * <p>Any thread may read {@link #id} and {@link #members}. Everything else is accessed only by the worker thread, on
+ * <p>Any thread may call {@link #id} and {@link #members}. Everything else is accessed only by the worker thread, on
  * which futures also complete.
  */
 public final class ClusterBinding {
@@ -66,7 +66,8 @@ public final class ClusterBinding {
     private final Map<String, CompletableFuture<MembersReply>> pending = new HashMap<>();
 
     /**
-     * The addresses that leaderless members have listed, and the cluster of each. Used only until the client is bound.
+     * The member addresses that were learned from responses that named no leader, each with the cluster that listed it.
+     * Used only until the client has been bound to a cluster.
      */
     private final Map<String, ClusterIdentity> hints = new LinkedHashMap<>();
 
@@ -87,7 +88,7 @@ public final class ClusterBinding {
     private long term;
 
     /**
-     * Creates an unbound instance.
+     * Creates an instance that is not yet bound to a cluster.
      *
      * @param name the name that the cluster must have, or empty to accept any name
      */
@@ -109,8 +110,8 @@ public final class ClusterBinding {
     }
 
     /**
-     * Returns the kind of application that the cluster runs. Until the client is bound, the kind comes from the latest
-     * response. May be called from any thread.
+     * Returns the kind of application that the cluster runs. Until the client has been bound to a cluster, this is the
+     * kind in the latest response from any address. May be called from any thread.
      */
     public String kind() {
         return id == 0 ? hintedKind : members.kind();
@@ -124,7 +125,10 @@ public final class ClusterBinding {
         return wrapsResults;
     }
 
-    /** Returns whether the client is still unbound and would accept any cluster that responds at this address. */
+    /**
+     * Returns whether the client has not been bound to a cluster yet, and would accept any cluster that responds at the
+     * given address.
+     */
     boolean acceptsAnyClusterAt(String address) {
         return id == 0 && name.isEmpty() && seeds.contains(address);
     }
@@ -134,7 +138,7 @@ public final class ClusterBinding {
         return replyCount;
     }
 
-    /** Returns the seed addresses, followed by the addresses of the other known members. */
+    /** Returns the addresses that the application configured, followed by the addresses of the other known members. */
     List<String> addresses() {
         Set<String> addresses = new LinkedHashSet<>(seeds);
         members.members().forEach(member -> addresses.add(member.address()));
@@ -164,7 +168,8 @@ public final class ClusterBinding {
     }
 
     private CompletableFuture<MembersReply> bind(String address) {
-        // The address of a member may have been reused, so only a seed address may introduce a cluster.
+        // Accept an unknown cluster only at an address that the application configured. An address learned from a
+        // member list may since have been reused by an unrelated cluster.
         ClusterIdentity hint = seeds.contains(address) ? null : hints.get(address);
         return (hint == null
                         ? ClusterProbe.at(caller, address, FIRST_CALL_TIMEOUT)
@@ -196,8 +201,8 @@ public final class ClusterBinding {
     }
 
     /**
-     * Binds an unbound client to a cluster of hosts whose root group has no leader, but which has reported another
-     * group that has one.
+     * Binds the client to the cluster of hosts that sent the given response, unless the client is already bound. Used
+     * when the hosts' root group has no leader, but one of the hosted groups has one.
      */
     void bindToHosts(MembersReply reply) {
         if (id == 0) {
@@ -254,12 +259,13 @@ public final class ClusterBinding {
     }
 
     /**
-     * Switches the client to a newer restored or recovered cluster with the same name at a seed address, and requests
-     * that cluster's members. The future fails if there is no such cluster.
+     * Switches the client to a newer cluster that was restored or recovered from the current one, and requests the new
+     * cluster's members. The new cluster must have the same name and respond at one of the configured addresses. The
+     * future fails if there is no such cluster.
      *
-     * @param foreign the addresses at which other clusters responded during a search of all {@link #addresses}
-     * @param repliesBefore the {@link #replyCount} at the start of that search; any later response from the current
-     *     cluster prevents the switch
+     * @param foreign the addresses at which a different cluster responded during a search of all {@link #addresses}
+     * @param repliesBefore the {@link #replyCount} at the start of that search. The client does not switch if the
+     *     current cluster has responded since then
      */
     CompletableFuture<MembersReply> followRestored(List<String> foreign, long repliesBefore) {
         long old = id;

@@ -50,7 +50,10 @@ final class ClusterLeaderLocator implements LeaderLocator {
      */
     private final List<CompletableFuture<MembersReply>> searches = new ArrayList<>();
 
-    /** The addresses that earlier searches returned, most recent last. A new search contacts them last. */
+    /**
+     * The addresses at which earlier searches found the leader, most recent last. A new search contacts them last,
+     * because a new search usually means that the previous leader has failed.
+     */
     private final List<String> suspects = new ArrayList<>();
 
     private long lastSearchNanos;
@@ -78,7 +81,7 @@ final class ClusterLeaderLocator implements LeaderLocator {
         if (found != null && found.accepts(nowNanos) && found.reply.clusterId() == cluster.id()) {
             return found;
         }
-        // Failing the try with NO_LEADER parks the request. A successful search wakes it.
+        // Fail the attempt with NO_LEADER, which makes the request wait until a search finds the leader.
         attempt.failed(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, noLeaderReason));
         requestSearch();
         return null;
@@ -107,7 +110,8 @@ final class ClusterLeaderLocator implements LeaderLocator {
         lastSearchNanos = now;
         Found found = current;
         if (found != null) {
-            // A partitioned leader still reports itself as leader, so the others are asked first.
+            // Make the next search ask this member last, because a leader that is partitioned from the others still
+            // reports itself as the leader.
             suspects.remove(found.peer.address);
             suspects.add(found.peer.address);
             suspects.retainAll(cluster.addresses());
@@ -155,7 +159,7 @@ final class ClusterLeaderLocator implements LeaderLocator {
         parked.wakeAll();
     }
 
-    /** The member that a search has found, which is either the leader or a relay. */
+    /** The member that a search has found: either the leader, or a follower that forwards requests to the leader. */
     private final class Found implements RequestDestination {
         final MembersReply reply;
         final boolean relays;
@@ -173,7 +177,8 @@ final class ClusterLeaderLocator implements LeaderLocator {
                 peer.retire();
             } else if (relays
                     && clock.nanoTime() - lastSearchNanos >= MonitoredPeer.REFRESH_TICKS * MonitoredPeer.TICK_NANOS) {
-                // Search again periodically while using a relay, because the leader may have become directly reachable.
+                // While requests go through a follower, search again periodically, because the leader may have become
+                // directly reachable.
                 search();
             }
         }
@@ -183,8 +188,8 @@ final class ClusterLeaderLocator implements LeaderLocator {
         }
 
         /**
-         * Returns whether requests may be sent to this member. After an idle period without monitoring, the member must
-         * first respond to a ping.
+         * Returns whether requests may be sent to this member. If the client has been idle and has stopped pinging the
+         * member, the member must first respond to a new ping.
          */
         boolean accepts(long nowNanos) {
             return !peer.isRetired() && peer.isUp(nowNanos) && peer.heard().isDone();

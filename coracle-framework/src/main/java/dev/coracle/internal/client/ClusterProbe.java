@@ -34,8 +34,9 @@ final class ClusterProbe {
     }
 
     /**
-     * Determines an older member's cluster ID by calling with a wrong ID and parsing the refusal. Unlike
-     * {@link CallKind#IDENTIFY}, this works with a certificate of any role.
+     * Determines the cluster ID of a member of an older version, by calling it with a wrong ID and parsing the real ID
+     * from the error message. {@link CallKind#IDENTIFY} is not used, because a client's certificate may lack the role
+     * that it requires.
      */
     private static CompletableFuture<Long> olderId(Caller caller, String address, Duration timeout) {
         return RpcCalls.members(caller, GUESSED_ID, address, timeout).handle((list, error) -> {
@@ -48,8 +49,9 @@ final class ClusterProbe {
     }
 
     /**
-     * Determines an older member's cluster name by asking to join with an empty name and parsing the refusal. No
-     * cluster has an empty name, so the request changes nothing.
+     * Determines the cluster name of a member of an older version, by asking to join a cluster with an empty name and
+     * parsing the real name from the error message. The request is always refused, because no cluster has an empty
+     * name.
      */
     private static CompletableFuture<String> olderName(
             Caller caller, long id, String address, MemberList list, Duration timeout) {

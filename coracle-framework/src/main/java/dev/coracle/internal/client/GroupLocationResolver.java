@@ -54,10 +54,13 @@ final class GroupLocationResolver {
         /** Called when the group was found in the cluster of hosts whose ID is {@code rootId}. */
         void found(long rootId, GroupLocations.Location location);
 
-        /** Called when the group certainly did not exist at the start of the lookup. */
+        /** Called when the hosts have confirmed that the group did not exist when the lookup started. */
         void absent();
 
-        /** Called when the lookup has failed. Only a failure of kind {@code NO_LEADER} is worth retrying. */
+        /**
+         * Called when the lookup has failed. A failure of kind {@code NO_LEADER} is temporary, and all other kinds are
+         * permanent.
+         */
         void failed(Failure failure);
     }
 

@@ -39,8 +39,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates and caches a client's route to each hosted group. All groups share the client's threads, its connections, and
- * two budgets: one for pending bytes and one for pending calls. No single group can use up either budget. Thread-safe.
+ * Creates and caches a client's route to each hosted group. All groups share the client's threads and connections, and
+ * its limits on pending bytes and pending calls. Each group may use only part of these limits, so that one group cannot
+ * starve the others. Thread-safe.
  */
 public final class GroupRouteCache {
     /** The maximum number of pending calls across all groups. A single group may use at most a quarter. */
@@ -188,8 +189,9 @@ public final class GroupRouteCache {
     }
 
     /**
-     * Returns a group's cached state, and replaces it first if the group was deleted or the state is outdated. Callers
-     * that hold the old state keep referring to the old group.
+     * Returns the cached client-side state for a group. If the group was deleted or the cached state is outdated, a new
+     * state is created first. Callers that still have the old state continue to address the old group, not a new group
+     * with the same name.
      */
     private Group current(
             ExpectedGroup expected,
@@ -219,8 +221,9 @@ public final class GroupRouteCache {
     }
 
     /**
-     * Adds a group's route to the former routes. Also checks the two oldest entries, so that garbage-collected
-     * references do not accumulate.
+     * Keeps a weak reference to the route of an evicted group, so that the route can be closed with the client. Also
+     * checks the two oldest such references and drops them if they are cleared, so that the list does not grow without
+     * limit.
      */
     private void retire(Group group) {
         for (int i = 0; i < 2 && !former.isEmpty(); i++) {
@@ -257,8 +260,8 @@ public final class GroupRouteCache {
 
     /** Closes the route to the root group, and fails the pending requests of all groups. */
     public void close() {
-        // Collect the routes first. A former route with pending requests may be referenced only by the root's timer,
-        // which is closed next.
+        // Collect the routes before closing the root group's route. That route's timer may hold the only strong
+        // reference to an evicted route that still has pending requests.
         List<RemoteRoute> earlier = routes();
         root.close();
         timer.close();

@@ -41,10 +41,16 @@ public final class HostBackupDownloader {
     private final OperatorCalls calls;
     private final CatalogueState catalogue;
 
-    /** The address of each host by ID, as of the last read of the catalogue. The host that was asked comes first. */
+    /**
+     * The address of each host by ID, as of the last read of the catalogue. The host that supplied the catalogue comes
+     * first.
+     */
     private final Map<Long, String> addresses = new LinkedHashMap<>();
 
-    /** The addresses of the hosts. The host that supplied the most recent group comes first. */
+    /**
+     * The addresses of the hosts, in the order in which to try them. The host from which the previous group was
+     * downloaded comes first.
+     */
     private final List<String> hosts = new ArrayList<>();
 
     private final boolean needsCut;
@@ -241,8 +247,9 @@ public final class HostBackupDownloader {
         }
 
         /**
-         * Downloads a group's backup from a host of an older version. Afterwards, checks that the host has not been
-         * upgraded in the meantime, because the group could then have started to produce effects.
+         * Downloads a group's backup from a host whose version does not support messages between groups. Afterwards,
+         * checks that the host was not upgraded during the download, because the group could then have exchanged
+         * messages, and the backup might be inconsistent.
          */
         private void fetchFromOlder(String group, OutputStream out) throws IOException {
             fetchGroup(group, out);

@@ -47,8 +47,8 @@ import java.util.function.Consumer;
  */
 public final class LiveRestore {
     /**
-     * How often the uploaded data is renewed. This is a fifth of the time for which hosts keep data that is not
-     * renewed.
+     * The interval at which the client asks the hosts to keep the data uploaded so far. Hosts discard uploaded data
+     * after five such intervals without a request.
      */
     private static final long RENEWAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -122,8 +122,8 @@ public final class LiveRestore {
             }
             requireEnd(backups, each);
             if (required.level() > CompatibilityVersion.PLACEMENT.level()) {
-                // Require the backup's format level of all hosts, since any of them may get a replica. The catalogue
-                // command alone requires only its own level.
+                // Make the cluster require the backup's format level before the groups are activated, because any host
+                // may later get a replica and must be able to read it.
                 await(root.sendVoid(RequireVersionTask.ofOperator(required.level(), 0))
                         .thenApply(done -> true));
             }
@@ -185,8 +185,8 @@ public final class LiveRestore {
         } catch (EOFException e) {
             throw e;
         } catch (IOException e) {
-            // Ignore corruption here, because the wanted groups have passed their checksums. A failed renewal is
-            // retried by the next renewal.
+            // Ignore corrupt data in the skipped groups, because the restored groups have passed their own checksums.
+            // Also ignore a failure to renew the uploads, because the next renewal tries again.
         }
     }
 

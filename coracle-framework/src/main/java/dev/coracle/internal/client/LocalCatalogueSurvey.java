@@ -19,10 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of asking each host for its local copy of the catalogue, which works without a quorum.
+ * The result of asking each host for its local copy of the catalogue of groups. Unlike a normal read, this works
+ * without a quorum.
  *
- * @param latest the most recent copy, or null if no host returned one or if all groups need a majority of the hosts
- *     anyway
+ * @param latest the most recent copy. Null if no host returned a copy, or if the copy is useless because no group can
+ *     run without a majority of the hosts
  * @param majorityRuns whether enough hosts responded to elect a leader
  */
 record LocalCatalogueSurvey(@Nullable CatalogueState latest, boolean majorityRuns) {

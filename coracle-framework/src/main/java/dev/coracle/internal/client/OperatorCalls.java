@@ -85,8 +85,9 @@ public final class OperatorCalls {
     private final AtomicLong numbers = new AtomicLong();
 
     /**
-     * The pending requests, by number. The thread that removes a promise must complete it. Timers refer to requests
-     * only by number, so that they do not keep results in memory.
+     * The pending requests, by request number. The thread that removes a request from this map must complete it.
+     * Timeout tasks refer to a request only by its number, so that they do not keep a completed request's result in
+     * memory.
      */
     private final ConcurrentSkipListMap<Long, RequestPromise<?>> pending = new ConcurrentSkipListMap<>();
 
@@ -226,15 +227,16 @@ public final class OperatorCalls {
         return run(
                 SNAPSHOT_TIMEOUT,
                 () -> find()
-                        // Go on without the member list: a cluster in raft-rs's dialect refuses to list its members,
-                        // but can take snapshots.
+                        // Continue without the member list, because a cluster that uses the raft-rs protocol refuses to
+                        // list its members but can still take snapshots.
                         .exceptionallyCompose(error -> cluster.acceptsAnyClusterAt(address)
                                         && failedWith(CallException.Kind.REFUSED, error)
                                 ? CompletableFuture.completedFuture(new MembersReply(0, address, cluster.members()))
                                 : CompletableFuture.failedFuture(error))
                         .thenCompose(found -> {
-                            // Check the member ID only if the cluster lists it. The application may have built the
-                            // Member from an address alone, meaning whichever member listens there.
+                            // Require the receiver to have the member's ID only if the cluster lists that ID at this
+                            // address. Otherwise the application has probably built the Member from an address alone,
+                            // and means whichever member listens there.
                             boolean listed = found.list().members().stream()
                                     .anyMatch(other -> other.id() == member.id()
                                             && other.address().equals(address));
@@ -274,8 +276,8 @@ public final class OperatorCalls {
                     RpcCalls.awaitAppliedRequest(id, commit, RetryingRequest.forwardedTimeout(timeout.toNanos()));
             return call(clusterId, address, CallKind.AWAIT_APPLIED, request, timeout)
                     .thenCompose(applied -> takeSnapshot(clusterId, id, address))
-                    // If the index is still too low, that snapshot was already in progress. The next one is certain to
-                    // be new.
+                    // If the snapshot's index is still too low, the member had started that snapshot before this
+                    // request. Request one more, which is certain to be new.
                     .thenCompose(taken -> taken.index >= commit
                             ? CompletableFuture.completedFuture(taken)
                             : takeSnapshot(clusterId, id, address));
@@ -283,10 +285,11 @@ public final class OperatorCalls {
     }
 
     /**
-     * Runs an operation that takes a snapshot on any one member. If a member fails or exceeds the request timeout,
-     * perhaps because its disk hangs, the next member is asked as well. However, the snapshot itself may be what
-     * crashes or hangs a member. Another member is therefore asked only if the state machines of all members asked so
-     * far still respond.
+     * Runs an operation that needs a snapshot on one member, and falls back to further members. The next member is
+     * tried if the current one fails or exceeds the request timeout, for example because its disk hangs.
+     *
+     * <p>Taking the snapshot may itself crash or hang a member. To avoid bringing down the whole cluster, the next
+     * member is tried only if the state machines of all members tried so far still respond.
      */
     <T> CompletableFuture<T> atAnyMember(Function<MembersReply, CompletableFuture<T>> work) {
         return run(
@@ -304,8 +307,8 @@ public final class OperatorCalls {
                                     order,
                                     timeout.toNanos(),
                                     address -> cluster.ask(address)
-                                            // Probe the member first, so that one that is already stuck is not mistaken
-                                            // for a victim of this operation.
+                                            // Probe the member's state machine first. If it is already stuck, this
+                                            // operation must not be blamed for that later.
                                             .thenCompose(member -> probeStateMachine(member)
                                                     .thenCompose(responds -> requireUnharmed(asked))
                                                     .thenCompose(unharmed -> {
@@ -353,9 +356,9 @@ public final class OperatorCalls {
     }
 
     /**
-     * Selects the member at the first configured address as the backup's source, unless that member is slow or knows no
-     * leader. A restored member takes the ID of the source, so the choice should not depend on which connection opens
-     * first.
+     * Selects the member at the first configured address as the source of a backup, unless that member is slow or knows
+     * no leader. The choice should be predictable, because a member that is restored from the backup takes the ID of
+     * the source member.
      */
     private CompletableFuture<MembersReply> preferFirstAddress(MembersReply found) {
         return StaggeredCalls.first(
@@ -391,7 +394,8 @@ public final class OperatorCalls {
                                     LastBackupTracker.completion(),
                                     timeout))));
         } catch (IOException e) {
-            // The backup is still valid, and members of older versions do not record backup times.
+            // Only log the failure. The backup is valid anyway, and the failure is expected if the members run an older
+            // version that does not record backup times.
             LOG.debug("no member has recorded the time of the backup: {}", e.getMessage());
         }
     }
@@ -407,8 +411,11 @@ public final class OperatorCalls {
 
     /**
      * Finds any member of the cluster. A search that times out is retried once, so that one lost or slow response does
-     * not fail the request. The first contact can be slow in a throttled process. It is retried only if the request has
-     * time for both searches, so that the error still names the addresses.
+     * not fail the request.
+     *
+     * <p>If the client has never reached the cluster, the search is retried only if the request has enough time for
+     * both searches. Otherwise the request would end with a generic timeout instead of the search's error, which names
+     * the unreachable addresses.
      */
     CompletableFuture<MembersReply> find() {
         boolean hasTime = timeout.compareTo(ClusterBinding.FIRST_CALL_TIMEOUT.multipliedBy(3)) >= 0;
@@ -487,8 +494,9 @@ public final class OperatorCalls {
     }
 
     /**
-     * Fails a request when its time limit expires. The timer is rescheduled at doubling intervals, so that the many
-     * completed calls of a backup do not each leave a one-hour timer behind.
+     * Fails a request when its time limit expires. Instead of one timer for the whole limit, this method uses a series
+     * of timers whose delays double. Timers are not canceled, so a single long timer would stay in memory for up to an
+     * hour after its request has completed.
      */
     private void expireAfter(long number, Duration limit, long passedNanos) {
         long stepNanos = Math.min(limit.toNanos() - passedNanos, Math.max(timeout.toNanos(), passedNanos));
