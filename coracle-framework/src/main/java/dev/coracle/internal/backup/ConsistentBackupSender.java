@@ -53,6 +53,10 @@ public final class ConsistentBackupSender implements AutoCloseable {
         /** The index of the next log entry to send to the client. */
         long first;
 
+        /**
+         * The index of the last log entry to send. One synthetic entry follows it, which records the minimum version
+         * that the hosts require.
+         */
         long last;
 
         /** The term of the entry before {@code first}. */

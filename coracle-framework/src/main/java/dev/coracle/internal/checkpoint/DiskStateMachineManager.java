@@ -53,6 +53,7 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
     /** Whether a new checkpoint is being taken in order to replace an oversized one and free disk space. */
     private volatile boolean shrinking;
 
+    /** Whether the newest checkpoint has replaced an oversized one. Such a checkpoint is not replaced again. */
     private volatile boolean shrunk;
 
     /** Fills the empty working directory. */

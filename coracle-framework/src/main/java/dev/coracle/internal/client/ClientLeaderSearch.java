@@ -151,8 +151,8 @@ final class ClientLeaderSearch {
         // Discard responses from other clusters. Members without a leader may have sent them before this client learned
         // its cluster's ID.
         replies.values().removeIf(reply -> cluster.id() != 0 && reply.clusterId() != cluster.id());
-        // Send requests through a follower only if the leader that it names is unreachable. If that leader had been
-        // reachable and confirmed its role, the search would already have ended.
+        // Send requests through a follower only if the leader that it names is unreachable. If that leader has
+        // responded to this search, it has denied being the leader, so the follower is out of date.
         replies.values().stream()
                 .filter(reply ->
                         reply.knowsLeader() && !replies.containsKey(reply.list().leaderAddress()))

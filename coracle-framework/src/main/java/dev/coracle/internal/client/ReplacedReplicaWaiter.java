@@ -48,7 +48,9 @@ final class ReplacedReplicaWaiter {
         return found;
     }
 
-    /** Records which hosts run the old replicas. Called just before the restore takes effect. */
+    /**
+     * Records which hosts run the replicas that the restore will replace. Called just before the restore takes effect.
+     */
     void find(List<GroupRestorePlan> foundings, LongPredicate answers) throws IOException {
         Map<String, GroupRestorePlan> replacing = new TreeMap<>();
         foundings.stream()
@@ -65,8 +67,8 @@ final class ReplacedReplicaWaiter {
     }
 
     /**
-     * Waits until the old replicas have stopped, skipping unresponsive hosts. Those hosts hold only a minority of each
-     * group's replicas, or the restore would have been refused.
+     * Waits until the replicas that the restore has replaced have stopped. Unresponsive hosts are skipped. This is safe
+     * because the restore would have been refused unless a majority of each group's replicas were on responsive hosts.
      */
     void awaitStops() {
         for (Member host : hosts.list().members()) {
@@ -79,8 +81,8 @@ final class ReplacedReplicaWaiter {
     }
 
     /**
-     * Waits for one old replica to stop, and returns false if its host is unresponsive. A refusal counts as success,
-     * because a host refuses the call while its old replica is shutting down.
+     * Waits for one replaced replica to stop. Returns false if the replica's host is unresponsive, and true otherwise.
+     * A refused call also returns true, because a host refuses the call while the replica is shutting down.
      */
     private boolean maybeAwait(Member host, GroupRestorePlan founding) {
         byte[] request = RestoreStep.AWAIT

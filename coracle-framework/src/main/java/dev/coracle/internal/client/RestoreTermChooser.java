@@ -24,9 +24,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the first term of each group that a {@link LiveRestore} restores. The term is higher than any term of the
- * replaced group, so that event IDs keep increasing even if this machine's clock is wrong. The hosts' clocks are
- * considered too, because a deleted group leaves no term behind. Blocks the calling thread.
+ * Chooses the first term of each group that a {@link LiveRestore} restores. Event IDs contain the term and must keep
+ * increasing, so the new term must exceed every term of the group that is replaced. The term is also at least the
+ * current time in milliseconds on the hosts' clocks, which covers a deleted group whose terms are no longer known.
+ * Blocks the calling thread.
  */
 final class RestoreTermChooser {
     private final OperatorCalls calls;
@@ -64,7 +65,8 @@ final class RestoreTermChooser {
                 answers.add(SnapshotDownloadStream.await(host.getValue()));
                 answered.add(host.getKey());
             } catch (IOException silent) {
-                // Skip the host. The hosts refuse to replace a group while half of its replicas are unresponsive.
+                // Skip the unresponsive host. This is safe because the restore is refused later if half or more of a
+                // group's replicas are unresponsive.
             }
         }
         if (answers.isEmpty()) {

@@ -22,8 +22,9 @@ public final class ResultUnwrapper<R extends @Nullable Object>
     }
 
     /**
-     * Returns an unwrapping codec if {@code results} is known not to unwrap results itself. Other codecs are returned
-     * unchanged, because an application's codec may already unwrap them.
+     * Returns a codec that also decodes results that the members have wrapped with {@link Codec#nullable}. Only
+     * Coracle's own plain codecs are adapted. Any other codec is returned unchanged, because an application's codec may
+     * already remove the wrapping.
      */
     public static <R extends @Nullable Object> Codec<R> around(Codec<R> results, ClusterBinding cluster) {
         return results instanceof Codec.Plain ? new ResultUnwrapper<>(results, cluster) : results;

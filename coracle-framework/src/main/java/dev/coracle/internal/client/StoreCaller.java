@@ -13,9 +13,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The RPC caller of a store's client, which does not know in advance whether its addresses belong to standalone members
- * or to hosts. Each kind of process refuses calls meant for the other kind without reading them. Until the client is
- * bound to a cluster, a call that a host refuses is therefore resent as a call for hosts. Thread-safe.
+ * The RPC caller for a client of the key-value store. The store may run on standalone members or on hosts, and the
+ * client does not know in advance which it is. The two kinds of process need different callers, and refuse each other's
+ * calls. Until the client has found its cluster, this class therefore calls an address as a standalone member first,
+ * and calls it again as a host if a host refuses the first call. Thread-safe.
  */
 public final class StoreCaller implements Caller {
     private final Caller members;
@@ -23,8 +24,8 @@ public final class StoreCaller implements Caller {
     private volatile @Nullable ClusterBinding cluster;
 
     /**
-     * The caller for hosts, opened when the first host responds. Written while holding {@code this}, as is
-     * {@link #closed}.
+     * The caller for hosts, which is opened when a host first responds. Written only while holding the lock on
+     * {@code this}.
      */
     private volatile @Nullable Caller hosts;
 

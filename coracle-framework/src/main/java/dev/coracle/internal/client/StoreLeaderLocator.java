@@ -23,7 +23,8 @@ record StoreLeaderLocator(ClusterBinding cluster, LeaderLocator members, LeaderL
     public @Nullable RequestDestination locate(RetryingRequest<?> attempt, long nowNanos) {
         if (!isHosted()) {
             RequestDestination leader = members.locate(attempt, nowNanos);
-            // Check the cluster's kind again, because it may have become known together with this leader.
+            // Check again whether the store runs on hosts, because the search that found this leader may have just
+            // revealed that.
             if (leader == null || !isHosted()) {
                 return leader;
             }

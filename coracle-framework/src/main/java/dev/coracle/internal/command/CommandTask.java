@@ -57,8 +57,8 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
     }
 
     /**
-     * Completes {@code reply} with the outcome of a deduplicated command, which is a new result, a refusal, or the
-     * cached result of an earlier try.
+     * Completes {@code reply} with the outcome of a deduplicated command. The outcome is a new result, a refusal, or
+     * the cached result of an earlier attempt.
      */
     @SuppressWarnings({"unchecked", "NullAway"}) // The state machine returns an R for every command.
     final void complete(@Nullable Object outcome, Reply<R> reply) {
@@ -66,7 +66,8 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
             reply.done((R) applied.result());
         } else if (outcome instanceof ClientSessionTable.Outcome.Refused refused) {
             Failure failure = ReplyCallbacks.failure(refused.kind(), refused.text());
-            // An expired session has no record of the sequence number, so its refusal says nothing about earlier tries.
+            // Any other refusal by the session proves that no attempt was applied. An expired session does not, because
+            // it has no record of earlier attempts.
             if (failure.certainty() == Failure.Certainty.NOT_DONE && failure.kind() != Failure.Kind.SESSION_EXPIRED) {
                 SessionReply.refuse(reply, failure);
             } else {

@@ -44,8 +44,9 @@ public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R
     }
 
     /**
-     * Fails {@code reply} and returns true if the data is empty, because an empty entry never reaches the state
-     * machine. Data can be empty only in a dialect without envelopes.
+     * Checks whether a command's data is empty, and if so fails {@code reply} and returns true. Empty commands are
+     * refused because Raft does not pass empty entries to the state machine. This can happen only with the raft-rs log
+     * format, which adds no header to commands.
      */
     public static boolean refusesEmpty(byte[] data, Reply<?> reply) {
         if (data.length == 0) {

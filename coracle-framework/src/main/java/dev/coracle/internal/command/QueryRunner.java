@@ -30,23 +30,23 @@ import org.jspecify.annotations.Nullable;
  * Runs clients' queries on the state machine, and fails queries that do not complete by their deadlines. Thread-safe.
  *
  * <p>Clients retry queries on a new leader, so a query that hangs could hang every member in turn. To prevent this, a
- * query starts only while this member is the leader, and only in the term in which it arrived. After the member loses
- * leadership, at most one query is therefore still running in the state machine. The member reports that query to
- * clients, and refuses it permanently if it hangs.
+ * query starts only if this member is still the leader of the term in which the query arrived. After the member loses
+ * leadership, at most one query can therefore be running in the state machine. The member tells clients which query
+ * that is. If the query hangs, the member fails it with an error that clients do not retry.
  */
 public final class QueryRunner<C, R extends @Nullable Object> {
     /** How often the deadlines of pending queries are checked. */
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /**
-     * How long a query must run before it is reported as slow. If it were reported earlier, a client could confuse it
-     * with its own identical query.
+     * How long a query must run before the leader reports it to clients as slow. Queries are identified only by a
+     * fingerprint, so without this delay a client could mistake another client's identical query for its own.
      */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * The number of election timeouts after which a query counts as hanging. Must be less than the three after which
-     * the node gives up leadership because of a blocked query.
+     * The number of election timeouts after which a query is considered to hang. This must be less than three, because
+     * after three election timeouts a leader with a blocked query steps down.
      */
     private static final int HANG_TIMEOUTS = 2;
 
@@ -106,8 +106,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
      */
     void run(byte[] query, long term, long deadlineNanos, Reply<R> reply) {
         long nowNanos = route.nanoTime();
-        // Publish the query before checking leadership. Other threads check leadership first, so they cannot miss a
-        // running query.
+        // Set the running query before checking leadership. Other threads read the two in the opposite order, so a
+        // thread that sees the loss of leadership also sees this query.
         running = new Running(query, nowNanos, reply);
         try {
             if (leads() && node.term() == term) {
@@ -126,8 +126,9 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     }
 
     /**
-     * Returns the fingerprint of the running query if it counts as slow, or 0, for {@link MemberList#slowQuery}.
-     * Callers must read the current leader before calling this method.
+     * Returns the fingerprint of the query that is running in the state machine, or 0 if there is none. On the leader,
+     * the result is also 0 until the query has run long enough to be considered slow. The result is sent to clients in
+     * {@link MemberList#slowQuery}. To avoid a race, callers must read the current leader before they call this method.
      */
     public long slowQuery() {
         Running query = running;
@@ -208,7 +209,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             reply.failed(ReplyCallbacks.failure(Failure.Kind.STOPPED, text));
             node.fail(new StorageException(text, cause));
         } else if (isOver) {
-            // A failure after the deadline, or during shutdown, is not a refusal by the state machine.
+            // Report this failure as a timeout or shutdown, because the state machine has probably only abandoned the
+            // query rather than refused it.
             reply.failed(notAnswered());
         } else {
             reply.failed(ReplyCallbacks.failure(

@@ -45,8 +45,9 @@ final class ResultMappingCall<R extends @Nullable Object, T extends @Nullable Ob
     }
 
     /**
-     * Returns the exception to report for the whole call. If an earlier try may still succeed, the outcome is changed
-     * to unknown, unless the state machine has refused the call permanently.
+     * Returns the exception to report for the whole call, given the exception of its last attempt. If an earlier
+     * attempt may still take effect, the returned exception says that the outcome is unknown. A permanent refusal by
+     * the state machine is returned unchanged.
      */
     private RaftException forAllTries(RaftException last) {
         boolean isFinal =

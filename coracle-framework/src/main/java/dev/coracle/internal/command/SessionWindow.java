@@ -19,9 +19,9 @@ public final class SessionWindow {
     private long nextSequence;
 
     /**
-     * An upper bound on the sequence numbers that were used before the session was resumed: this number and all higher
-     * ones were unused. The first result establishes the bound, because the cluster returns results only for numbers
-     * within the session's window.
+     * The lowest sequence number that an earlier user of this resumed session is known not to have used. The bound is
+     * unknown at first. Each result lowers it, because the cluster returns results only for numbers that are within one
+     * window of the highest number used.
      */
     private long firstUnused;
 

@@ -27,24 +27,26 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The identity of a data directory: its cluster, node ID and incarnation. It is stored in the text file {@code cluster}
- * as {@code key=value} lines followed by a checksum, and is always replaced as a whole. Immutable.
+ * The contents of the text file {@code cluster}, which records the cluster and the node that a data directory belongs
+ * to. The file consists of {@code key=value} lines followed by a checksum, and is always replaced as a whole.
+ * Immutable.
  *
  * @param dialect the cluster's wire and log format, fixed at its creation
  * @param clusterId the cluster's ID, never 0
  * @param clusterName the cluster's name
  * @param id the node's ID
- * @param incarnation the directory's random ID, never 0
+ * @param incarnation the data directory's random ID, never 0
  * @param state the node's membership state
  * @param address the node's last address
- * @param firstMembers the cluster's initial members if this node was one of them, and otherwise empty; in raft-rs's
- *     dialect, this node's initial configuration, which comes from its ticket if it joined
- * @param peers the last known addresses by ID, used until the log is read
- * @param confirmed the incarnations that this node has confirmed, by ID; it must never accept different ones
- * @param past the former members; used only in raft-rs's dialect, whose snapshots do not record them
+ * @param firstMembers the cluster's initial members if this node was one of them, and otherwise empty. In a raft-rs
+ *     cluster, this is the configuration with which this node started
+ * @param peers the last known address of each member, by ID, which is used until the log has been read
+ * @param confirmed the data directory ID that this node has accepted for each member ID. The node must never accept a
+ *     different directory for that member
+ * @param past the former members. Used only in a raft-rs cluster, whose snapshots do not record them
  * @param floor the lowest version that may run in this directory
- * @param kind the kind of application that the cluster runs, or {@link ClusterKinds#NONE} if an older version wrote the file
- *     last
+ * @param kind the kind of application that the cluster runs, or {@link ClusterKinds#NONE} if an older version wrote the
+ *     file last
  * @param founding how this node bootstrapped the cluster
  */
 public record ClusterFile(
@@ -63,19 +65,20 @@ public record ClusterFile(
         String kind,
         Founding founding) {
     /**
-     * Evidence that no older release has run in a cluster, which allows the cluster to require a format level without
-     * an operator. It works because an older release drops unknown keys when it rewrites the cluster file.
+     * Records how the cluster was bootstrapped, as evidence that no older release has ever run in it. With this
+     * evidence, the cluster can raise its required format level without an operator's confirmation. An older release
+     * erases the evidence automatically, because it drops unknown keys when it rewrites the cluster file.
      *
-     * @param founders the number of initial members; 0 if this node was not one of them, or if a release below level 8
-     *     wrote the file
-     * @param level the lowest format level of any release that wrote the file
+     * @param founders the number of initial members, or 0 if this node was not one of them or a release below format
+     *     level 8 has written the file
+     * @param level the lowest format level of any release that has written the file
      */
     public record Founding(int founders, int level) {
         public static final Founding NONE = of(0);
 
         /**
-         * Returns the record for a cluster that was bootstrapped by a release of level 8, which neither stores nor
-         * reports its level here.
+         * Returns the record for a cluster with the given number of initial members that was bootstrapped by a release
+         * of format level 8. This is the default, because those releases do not store their level.
          */
         public static Founding of(int founders) {
             return new Founding(founders, CompatibilityVersion.RECORDED_EFFECTS.level());
@@ -98,7 +101,7 @@ public record ClusterFile(
 
     /** A node's membership state. */
     public enum State {
-        /** The node has never participated in Raft. It has not voted, and its log does not count. */
+        /** The node has never participated in Raft. It has not voted, and no other member relies on its log. */
         NEW,
         /** The node participates in Raft, but its own log does not list it as a member yet. */
         JOINING,
@@ -113,9 +116,12 @@ public record ClusterFile(
     private static final String TEMPORARY = NAME + ".tmp";
 
     /**
-     * The latest file format. The format that is written depends on the directory's minimum version, so that releases
-     * and tools that would ignore that minimum or misread the directory refuse the file: 2 for level 3, 3 for
-     * checkpoints, 4 for level 5 (which adds {@code on-disk}), 5 for levels 6 and 7, 6 for level 8, and 7 for level 9.
+     * The newest version of the file's format. The version that is actually written depends on the minimum format level
+     * that the directory requires, so that older releases and tools refuse the file instead of misreading the
+     * directory.
+     *
+     * <p>File version 2 is written for level 3, version 3 for checkpoints, version 4 for level 5 (which adds the key
+     * {@code on-disk}), version 5 for levels 6 and 7, version 6 for level 8, and version 7 for level 9.
      */
     private static final int FORMAT = 7;
 
@@ -276,8 +282,8 @@ public record ClusterFile(
     }
 
     /**
-     * Returns the lowest file format that can represent the directory's minimum version. Older releases refuse that
-     * format, and tell the operator to use a newer release.
+     * Returns the file format version to write, which depends on the minimum release that the directory requires.
+     * Releases below that minimum do not know the returned format version, and so refuse to start.
      */
     private int format() {
         if (floor.covers(CompatibilityVersion.NORMALIZED_EFFECTS)) {
@@ -317,7 +323,7 @@ public record ClusterFile(
         peers.forEach((peer, peerAddress) -> line(text, "peer." + Long.toUnsignedString(peer), peerAddress));
         confirmed.forEach((other, otherIncarnation) ->
                 line(text, "confirmed." + Long.toUnsignedString(other), Long.toHexString(otherIncarnation)));
-        // Older versions skip these keys because they contain no dot.
+        // These keys contain no dot, because older versions ignore unknown keys only if they have no dot.
         if (!kind.isEmpty()) {
             line(text, "kind", kind);
         }
@@ -447,8 +453,9 @@ public record ClusterFile(
     }
 
     /**
-     * Returns whether the cluster was bootstrapped with the incarnations of all initial members, in which case no
-     * member ID needs to be confirmed. Only then does the file list the node's own ID as confirmed.
+     * Returns whether the cluster was bootstrapped with the data directory IDs (incarnations) of all its initial
+     * members. In such a cluster, a member does not need the others to confirm that it owns its member ID. The file
+     * marks this case by listing the node's own ID in {@code confirmed}.
      */
     public boolean knowsAllFounders() {
         return confirmed.containsKey(id);

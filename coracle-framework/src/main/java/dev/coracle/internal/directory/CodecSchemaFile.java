@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code shape}, which stores the codec schema ({@link CodecSchema}) with which a directory was last started. The
- * file only guards against mistakes, so a member starts even if it is corrupt or cannot be written.
+ * The file {@code shape}, which stores the {@link CodecSchema} with which a data directory was last used. At startup,
+ * the stored schema is compared with the application's codecs to detect incompatible changes. This check is only a
+ * safeguard, so a member starts even if the file is corrupt or cannot be written.
  */
 public final class CodecSchemaFile {
     static final String NAME = "shape";
@@ -41,7 +42,10 @@ public final class CodecSchemaFile {
     /** The schema to store for this start, or null if the file needs no change. */
     private volatile @Nullable CodecSchema changed;
 
-    /** The previous schema if this start has removed parts of it, as in a rollback. Otherwise null. */
+    /**
+     * The previously stored schema, if the application's new schema lacks some of its types or fields, as happens when
+     * the application is rolled back. Otherwise null.
+     */
     private volatile @Nullable CodecSchema beforeRollback;
 
     public CodecSchemaFile(Disk disk, DataDirectory directory) {
@@ -66,8 +70,8 @@ public final class CodecSchemaFile {
     }
 
     /**
-     * Refuses to start with codecs that would misread the directory's data. Must be called before the start is recorded
-     * in the start history.
+     * Checks the application's codecs against the stored schema, and throws if they would misread the directory's data.
+     * Must be called before this start is recorded in the {@link StartHistory}.
      */
     public void check(MemberConfiguration<?, ?, ?> settings) throws StartException, StorageException {
         if (settings.inMemory) {
@@ -83,8 +87,8 @@ public final class CodecSchemaFile {
             if (stored != null && directory.holdsAnyLog()) {
                 requireCompatible(stored, shape, settings);
                 if (!settings.namedCodecs.isEmpty()) {
-                    // Keep removed parts in the schema. The values of named codecs are not decoded at startup, so it is
-                    // unknown whether a removed part is still in use.
+                    // Keep removed types and fields in the stored schema. Values of named codecs are not decoded at
+                    // startup, so the stored data may still use them.
                     CodecSchema union = CodecSchemaMerger.of(stored, shape);
                     changed = union.equals(stored) ? null : union;
                     return;
@@ -98,8 +102,9 @@ public final class CodecSchemaFile {
     }
 
     /**
-     * Returns the additional codecs to check, including those of topics, because pending events survive a deployment.
-     * On a host, any group type with effects may have events of any topic.
+     * Returns the codecs to check besides those of commands and results: the named codecs and the codecs of event
+     * topics. Topics are included because unpublished events are kept across a deployment. On a host, all topics are
+     * included for every group type with effects, since any such group may publish to any topic.
      */
     private static Map<String, Codec<?>> furtherCodecsOf(MemberConfiguration<?, ?, ?> settings) {
         Map<String, Codec<?>> codecs = new HashMap<>(settings.namedCodecs);
@@ -119,8 +124,9 @@ public final class CodecSchemaFile {
     }
 
     /**
-     * Restores the schema from before a rollback, undoing {@link #store}. The data appears to use a removed part, whose
-     * position must not be reused.
+     * Undoes {@link #store} after the member has failed to decode its data. If the application's schema had dropped
+     * types or fields, the data probably still uses them. The previous schema is therefore written back, so that their
+     * positions cannot be reused for something else.
      */
     public void onUndecodableData() {
         write(beforeRollback);
@@ -139,8 +145,8 @@ public final class CodecSchemaFile {
             LOG.warn("{} accepts these changes, and can be removed now: {}", setting, text);
         } else if (changes.stream().noneMatch(SchemaCompatibilityChecker.Change::moved)
                 && StartHistory.wasLastWrittenByOlderVersion(disk, directory.path())) {
-            // Only warn. The older version did not update the file, and an unrecorded rollback followed by a different
-            // addition looks like a changed type.
+            // Only warn, because the stored schema may be outdated: an older Coracle release, which does not update the
+            // file, has run here since it was written.
             LOG.warn(
                     "{} may be outdated, since an older Coracle ran here, so these changes are accepted: {}",
                     path,

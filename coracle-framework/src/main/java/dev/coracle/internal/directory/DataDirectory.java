@@ -48,24 +48,24 @@ public final class DataDirectory implements AutoCloseable {
      */
     private volatile @Nullable ClusterFile file;
 
-    /** The marker that is set while a member that joined in order to vote awaits its promotion. */
+    /** The marker file that exists while this member is a learner that has asked to be promoted to a voter. */
     private final MarkerFile awaitsVote;
 
     /**
-     * The marker that is set from when a host joins until the groups have replaced the replicas of previously lost
-     * hosts.
+     * The marker file that exists on a newly joined host until the groups have replaced the replicas that were on
+     * previously lost hosts.
      */
     private final MarkerFile awaitsCopies;
 
     /**
-     * The marker of a node that bootstrapped its cluster alone. It is set before the cluster file is written, and its
-     * value is {@link #stoppedBy}.
+     * The marker file that exists if this node bootstrapped its cluster alone. It is created before the cluster file.
+     * Its value is returned by {@link #stoppedBy}.
      */
     private final MarkerFile founder;
 
     /**
-     * The marker of an unfinished restore, whose data may be deleted. It is set before the restore's first write, and
-     * cleared after the cluster file is written.
+     * The marker file that exists during a restore, and shows that the directory's incomplete data may be deleted. It
+     * is created before the restore's first write, and removed after the cluster file is written.
      */
     private final MarkerFile restoring;
 
@@ -73,8 +73,8 @@ public final class DataDirectory implements AutoCloseable {
     private final MarkerFile firstLevel;
 
     /**
-     * The marker that is set while an empty directory waits to bootstrap or join a cluster. Its value is
-     * {@link #promisedIncarnation}.
+     * The marker file that exists while an empty directory waits to bootstrap or join a cluster. Its value is returned
+     * by {@link #promisedIncarnation}.
      */
     private final MarkerFile waiting;
 
@@ -112,22 +112,27 @@ public final class DataDirectory implements AutoCloseable {
         lastBackup = new MarkerFile(disk, path, "last-backup");
     }
 
-    /** Creates the stand-in for an in-memory node. */
+    /** Creates an instance for an in-memory node, which has no files. */
     public static DataDirectory inMemory() {
         return new DataDirectory(null, IN_MEMORY_PATH, DataSubdirectories.WAL, null, null, null);
     }
 
-    /** Creates the directory if it is missing, and locks it. For a node with the default WAL. */
+    /**
+     * Opens the data directory of a node that uses the default write-ahead log. Creates the directory if it is missing,
+     * and locks it.
+     */
     public static DataDirectory open(Disk disk, Path path) throws StartException, StorageException {
         return open(disk, path, DataSubdirectories.WAL, false);
     }
 
-    /** Like {@link #open(Disk, Path)}, for a node with a custom log store. */
+    /** Creates and locks the data directory of a node that uses a custom log store. */
     public static DataDirectory openWithOtherLog(Disk disk, Path path) throws StartException, StorageException {
         return open(disk, path, DataSubdirectories.OTHER_LOG, false);
     }
 
-    /** Like {@link #open(Disk, Path)}, for a host with its shared log and the files of its replicas. */
+    /**
+     * Creates and locks the data directory of a host, which holds the shared log and the files of the host's replicas.
+     */
     public static DataDirectory openForHost(Disk disk, Path path) throws StartException, StorageException {
         return open(disk, path, DataSubdirectories.OTHER_LOG, true);
     }
@@ -223,7 +228,7 @@ public final class DataDirectory implements AutoCloseable {
         ClusterFile of(ClusterFile file);
     }
 
-    /** Replaces the cluster file durably, which also completes a restore. */
+    /** Replaces the cluster file durably. If a restore is in progress, this also marks the restore as complete. */
     public synchronized void setClusterFile(ClusterFile newFile) throws StorageException {
         requireOpen();
         if (!newFile.equals(file)) {
@@ -298,7 +303,9 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Returns whether this member joined as a voter and still awaits its promotion. */
+    /**
+     * Returns whether this member is a learner that joined in order to become a voter, and has not been promoted yet.
+     */
     public boolean awaitsVote() {
         return awaitsVote.value() != null;
     }
@@ -336,23 +343,28 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Returns the hexadecimal ID of the cluster whose call stopped this member as a duplicate founder, or null if there
-     * is none.
+     * Returns the hexadecimal ID of another cluster that has made this member stop, or null if there is none. A member
+     * that bootstrapped a cluster alone stops if an existing cluster contacts it, because that shows that the new
+     * cluster was created by mistake.
      */
     public @Nullable String stoppedBy() {
         String other = founder.value();
         return other == null || other.isEmpty() ? null : other;
     }
 
-    /** Durably records that another cluster's call stopped this founder. */
+    /**
+     * Durably records that this member, which bootstrapped a cluster alone, has stopped because the existing cluster
+     * with the given ID contacted it.
+     */
     public synchronized void setStoppedBy(String clusterId) throws StorageException {
         requireOpen();
         founder.set(clusterId);
     }
 
     /**
-     * Returns the incarnation that this empty directory has reported to other processes, which may have bootstrapped a
-     * cluster with it, or 0 for none.
+     * Returns the directory ID (incarnation) that this still empty directory has reported to other processes, or 0 if
+     * it has reported none. The ID must be kept, because those processes may already have bootstrapped a cluster with
+     * it.
      */
     public long promisedIncarnation() {
         String value = waiting.value();
@@ -360,15 +372,16 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Durably sets {@link #promisedIncarnation}. The value must be reset to 0 before a node runs here. Otherwise the
-     * directory could claim that node's ID again after losing its other files.
+     * Durably sets {@link #promisedIncarnation}. The value must be reset to 0 before a node runs in this directory.
+     * Otherwise, if the directory later lost its other files, it could rejoin under the same member ID with an empty
+     * log.
      */
     public synchronized void setPromisedIncarnation(long incarnation) throws StorageException {
         requireOpen();
         waiting.set(incarnation == 0 ? null : Long.toHexString(incarnation));
     }
 
-    /** Returns whether a former member was {@linkplain #setAside set aside} here. */
+    /** Returns whether the directory contains the renamed files of a former member. See {@link #setAside}. */
     public boolean holdsFormerMember() throws StorageException {
         return parts != null && parts.holdsFormerMember();
     }
@@ -406,7 +419,10 @@ public final class DataDirectory implements AutoCloseable {
         return starts.recordStart(random);
     }
 
-    /** Records that another member has admitted the latest start. */
+    /**
+     * Records that another member has accepted a connection from this run of the node, and therefore knows the ID of
+     * its latest start.
+     */
     public void startAdmitted() {
         starts.startAdmitted();
     }
@@ -427,8 +443,9 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Renames the files of a former member so that a new one can start here, on the same volumes; nothing is deleted. The
-     * cluster file is renamed last, so that the operation is repeated after a crash.
+     * Renames the files of a former member, so that a new member can start in this directory. Nothing is deleted, and
+     * the files stay on their volumes. The cluster file is renamed last, so that an operation that is interrupted by a
+     * crash is repeated at the next start.
      */
     public synchronized void setAside(long id) throws StorageException {
         Objects.requireNonNull(parts, "an in-memory node has no files to set aside")

@@ -16,13 +16,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The subdirectories of a data directory. Each may be a symbolic link or a mount point, so they are listed, emptied and set aside
- * through {@link Directories}. The caller holds the directory's lock.
+ * The subdirectories of a data directory. Each may be a symbolic link or a mount point, so this class lists, empties
+ * and renames them through {@link Directories}, which handles both cases. The caller must hold the data directory's
+ * lock.
  */
 final class DataSubdirectories {
     private static final String TEMPORARY_SUFFIX = ".tmp";
 
-    /** The infix between the name of a file that was set aside and the ID of its former member. */
+    /**
+     * The separator that is put between a file's name and a member ID when the files of a former member are renamed.
+     */
     private static final String LEFT = ".left-";
 
     /** The suffix of the file next to a log that records how much of the log is durable. */
@@ -158,8 +161,8 @@ final class DataSubdirectories {
                     } else {
                         List<Path> targets = linkTargets();
                         Directories.setAside(disk, from, to, suffix);
-                        // Recreate link targets. Another subdirectory may link into this one, in which case its target
-                        // has just been moved.
+                        // Recreate the targets of symbolic links, because a link may point into a subdirectory that has
+                        // just been renamed.
                         for (Path target : targets) {
                             disk.createDurably(target);
                         }

@@ -38,11 +38,11 @@ final class DirectoryLocks {
     }
 
     /**
-     * Locks the subdirectories that are links or mount points, because two members that shared one would delete each
-     * other's files. The log has its own lock.
+     * Locks the subdirectories that are symbolic links or mount points, because two members that shared one would
+     * delete each other's files. The log's subdirectory is skipped, because the log store locks it.
      *
-     * @param onDisk whether the member has a disk-based state machine; if not, the {@code state} directory may belong
-     *     to the user
+     * @param onDisk whether the member has a disk-based state machine. If not, the {@code state} subdirectory is not
+     *     locked, because it may belong to the user
      */
     void lockParts(boolean onDisk) throws StartException, StorageException {
         // Snapshots and checkpoints may share a directory.
@@ -106,7 +106,7 @@ final class DirectoryLocks {
         try {
             lock.close();
         } catch (IOException e) {
-            // Nothing was written, and the lock is released when the process exits.
+            // Ignore the error. Nothing was written to the lock file, and the lock is released when the process exits.
         }
     }
 }

@@ -15,13 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code effects-agreed} of a member or a replica. It holds the range, 12 bytes that only level 8 uses, and a CRC-32C of those bytes
- * and the owner, so that the file of an earlier owner counts as empty.
+ * The file {@code effects-agreed}, which stores the range of log indexes for which this member's effects (events,
+ * messages and timers) matched the digests that the leader recorded in the log. The file contains that range, 12 bytes
+ * that only format level 8 uses, and a CRC-32C. The checksum also covers {@code owner}, so a file that an earlier
+ * member left in the directory is treated as empty.
  *
- * <p>A running member syncs the file only when it creates it. If a power failure loses the end of the range, a changed application withholds
- * its effects instead of being refused at the start.
+ * <p>A running member syncs the file only when it creates it, so a power failure can shorten the stored range. If the
+ * application then produces different effects for the lost part, the member withholds them instead of failing to start.
  *
- * @param owner differs between any two members that use one directory. A recovery keeps the owner, as it keeps the log
+ * @param owner a number that differs between any two members that use the same directory. It does not change when a
+ *     cluster is recovered, because the member keeps its log
  */
 public record EffectAgreementFile(Disk disk, Path directory, long owner) implements MatchedDigestStore {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -29,7 +32,10 @@ public record EffectAgreementFile(Disk disk, Path directory, long owner) impleme
     private static final int BYTES = 32;
     private static final int CHECKSUM_OFFSET = BYTES - Integer.BYTES;
 
-    /** Returns the file of a hosted replica. It needs no owner, since no other log ever uses that directory. */
+    /**
+     * Returns the {@code effects-agreed} file of a hosted replica. The owner number is 0, because no other replica ever
+     * uses the same directory.
+     */
     public static EffectAgreementFile ofReplica(Disk disk, Path directory) {
         return new EffectAgreementFile(disk, directory, 0);
     }
@@ -60,7 +66,7 @@ public record EffectAgreementFile(Disk disk, Path directory, long owner) impleme
         }
     }
 
-    /** Durably sets the range. Must be called only while the member is not running. */
+    /** Durably replaces the stored range of log indexes. Must be called only while the member is not running. */
     public void replace(Range agreed) throws StorageException {
         if (read().equals(Range.EMPTY) && agreed.equals(Range.EMPTY)) {
             return;

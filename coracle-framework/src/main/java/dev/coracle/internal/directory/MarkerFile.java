@@ -8,9 +8,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A persistent flag in a data directory, stored as an empty file named {@code NAME} or {@code NAME.VALUE}. Older
- * versions ignore such a file, whereas they would drop a new line in the cluster file. Changing the value is a rename,
- * so it is atomic and needs no free space. The caller must serialize changes. Reading never blocks.
+ * A persistent flag in a data directory, stored as an empty file named {@code NAME} or {@code NAME.VALUE}. Changing the
+ * value is a rename, so it is atomic and needs no free disk space. A separate file is used because older versions
+ * ignore it, whereas they would drop an unknown line when they rewrite the cluster file.
+ *
+ * <p>The caller must serialize changes. Reading the value never blocks.
  */
 final class MarkerFile {
     /** The disk, or null for an in-memory member. */

@@ -10,16 +10,17 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The IDs of a data directory's latest starts. They distinguish the directory from its copies, since neither has the
- * other's later starts. The upper half of a start's ID is a counter with an arbitrary initial value, and the lower half
- * is random.
+ * The IDs of the most recent starts of the node in a data directory. Other members use these IDs to detect that a node
+ * runs from a copy of its directory, because a copy lacks the starts that happened after it was made. The upper 32 bits
+ * of a start ID are a counter with an arbitrary initial value, and the lower 32 bits are random.
  *
- * <p>The file {@code starts} is overwritten in place, so that a start needs no free disk space. Its first two slots are
- * written alternately, and older versions know only these. They share a physical block, which a crash may corrupt as a
- * whole. After each write has been synced, it is therefore repeated in a third slot in the next block.
+ * <p>The history is stored in the file {@code starts}, which is overwritten in place so that a start needs no free disk
+ * space. The file has three slots, each of which can hold the whole history. Writes alternate between the first two
+ * slots, which are the only ones that older versions know. Because a crash can corrupt the disk block that these two
+ * share, each synced write is repeated in the third slot, which is in the next block.
  *
- * @param generation the number of writes; the slot with the highest generation is the current one
- * @param admitted the number of IDs up to and including the last start that another member is known to have admitted
+ * @param generation the number of writes so far. The slot with the highest generation is the current one
+ * @param admitted the number of IDs up to and including the last start that another member is known to have accepted
  * @param ids the start IDs, oldest first, and at most {@value #MAX_STARTS}
  */
 public record StartHistory(long generation, int admitted, List<Long> ids) {
@@ -28,14 +29,16 @@ public record StartHistory(long generation, int admitted, List<Long> ids) {
     static final int MAX_STARTS = 32;
 
     /**
-     * The number of history entries reserved for starts that no other member is known to have admitted. Further such
-     * starts do not evict admitted ones, because a member in a crash loop must keep the start that the others remember.
+     * The maximum number of starts in the history that no other member is known to have seen. Without this limit, a
+     * member in a crash loop would fill the history with such starts, and evict the last start that the other members
+     * remember.
      */
     private static final int MAX_UNKNOWN = 8;
 
     /**
-     * The maximum distance from the oldest recorded start at which a missing start counts as evicted. It is small
-     * relative to the ID range, because the IDs of older versions are entirely random.
+     * The maximum number of starts by which an ID may precede the oldest recorded start and still be regarded as
+     * evicted from this history, rather than foreign to it. The limit is small relative to the counter's range, because
+     * older versions generate entirely random IDs, which should rarely fall within it.
      */
     private static final int MAX_EVICTED_AGE = 1 << 20;
 
@@ -61,7 +64,11 @@ public record StartHistory(long generation, int admitted, List<Long> ids) {
         return newest;
     }
 
-    /** Returns whether the last write skipped the third slot, as older versions do. A crash can have the same effect. */
+    /**
+     * Returns whether an older version appears to have written the start history last. The evidence is that the file's
+     * third slot is out of date, because older versions do not write that slot. A crash during a write can also cause a
+     * result of true.
+     */
     static boolean wasLastWrittenByOlderVersion(Disk disk, Path directory) throws IOException {
         long newest = read(disk, directory).generation;
         if (newest == 0) {
@@ -100,8 +107,8 @@ public record StartHistory(long generation, int admitted, List<Long> ids) {
     }
 
     /**
-     * Returns whether a start may belong to a history, because it is among the IDs or is old enough to have been
-     * evicted.
+     * Returns whether the given start may be part of the history {@code ids}. That is the case if the start is in the
+     * list, or is old enough to have been evicted from it.
      */
     public static boolean mayInclude(List<Long> ids, long start) {
         int age = (int) (ids.get(0) >>> Integer.SIZE) - (int) (start >>> Integer.SIZE);
@@ -115,14 +122,15 @@ public record StartHistory(long generation, int admitted, List<Long> ids) {
         int known = admitted;
         if (updated.size() > MAX_STARTS) {
             boolean manyUnknown = updated.size() - known > MAX_UNKNOWN;
-            // Keep the oldest unknown starts: a member may have admitted one just before a crash.
+            // Do not evict the oldest of the unconfirmed starts, because another member may have seen one of them just
+            // before this node crashed.
             updated.remove(manyUnknown ? known + MAX_UNKNOWN / 2 : 0);
             known -= manyUnknown ? 0 : 1;
         }
         return new StartHistory(generation + 1, known, List.copyOf(updated));
     }
 
-    /** Returns a copy in which the latest start is admitted. */
+    /** Returns a copy that records that another member has accepted the latest start. */
     StartHistory withAdmitted() {
         return new StartHistory(generation + 1, ids.size(), ids);
     }

@@ -19,8 +19,8 @@ final class StartRecorder {
     private final Path path;
 
     /**
-     * The current history, or null if it could not be written or the directory is closed. Guarded by {@code this}, as
-     * is {@link #closed}.
+     * The current start history, or null if it could not be written or the directory is closed. Guarded by
+     * {@code this}.
      */
     private @Nullable StartHistory starts;
 
@@ -58,7 +58,8 @@ final class StartRecorder {
             starts = starts.withAdmitted();
             starts.write(disk, path);
         } catch (IOException e) {
-            // A failure is harmless unless many starts follow that no member admits.
+            // Only log the failure. The record matters only if so many unconfirmed starts follow that this start is
+            // evicted from the history.
             LOG.debug("{} cannot be written", path.resolve(StartHistory.NAME), e);
         }
     }

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CallbackDispatcher implements Executor {
     /**
-     * The minimum batch size for running callbacks in a {@link Burst}. For smaller batches, the burst's timer costs
-     * more wake-ups than it saves.
+     * The minimum number of promises for which callbacks run in a {@link Burst}, which defers and batches the work that
+     * they submit. For fewer promises, the burst's timer causes more thread wake-ups than the batching saves.
      */
     private static final int LARGE_BATCH = 32;
 
@@ -120,7 +120,9 @@ public final class CallbackDispatcher implements Executor {
         threads.beforeWait(future);
     }
 
-    /** Queues a promise so that its callbacks run on another thread. Called at most once per promise. */
+    /**
+     * Queues a completed promise so that its callbacks run on another thread. Must be called at most once per promise.
+     */
     void add(RequestPromise<?> promise) {
         RequestPromise<?> previous;
         do {
@@ -169,8 +171,8 @@ public final class CallbackDispatcher implements Executor {
     }
 
     private void drain() {
-        // Empty the stack before allocating anything. No new task starts while the stack is non-empty, so an
-        // OutOfMemoryError would stall all callbacks.
+        // Take the whole stack before allocating anything. A new task is started only when the stack is empty, so an
+        // OutOfMemoryError before this point would stall all later callbacks.
         RequestPromise<?> promise = newest.getAndSet(null);
         List<RequestPromise<?>> batch = new ArrayList<>();
         while (promise != null) {

@@ -46,9 +46,11 @@ final class DerivedFuture<T extends @Nullable Object> extends DispatchedFuture<T
     }
 
     /**
-     * Prepares the current thread to wait for this stage. Returns null if the thread may simply wait. Inside
-     * {@code apply}, returns a future to wait for first, which completes when this stage completes or turns out to
-     * depend on the applier thread.
+     * Prepares the current thread to wait for this stage. Returns null if the thread may simply block.
+     *
+     * <p>Inside the state machine's {@code apply}, blocking could deadlock if this stage depends on the applier thread.
+     * In that case this method returns a future for the caller to wait on instead. That future completes when this
+     * stage completes, or when the stage turns out to depend on the applier thread.
      */
     private @Nullable CompletableFuture<?> beginWait() {
         if (isDone()) {

@@ -23,8 +23,9 @@ abstract class DispatchedFuture<T extends @Nullable Object> extends CompletableF
     final CallbackDispatcher dispatcher;
 
     /**
-     * Completes as soon as this future is known to depend on the applier thread, or is null if it never will. Not
-     * reassigned after this future has been handed out.
+     * A future that completes as soon as this future is known to depend on the applier thread, or null if this future
+     * can never depend on that thread. The field is not reassigned after this future has been returned to the
+     * application.
      */
     @Nullable
     CompletableFuture<Boolean> need;
@@ -136,8 +137,9 @@ abstract class DispatchedFuture<T extends @Nullable Object> extends CompletableF
     }
 
     /**
-     * Creates a composed stage that also inherits the applier dependency of the future that {@code next} returns. That
-     * future is known only after {@code next} has run, when a thread may already be waiting.
+     * Creates a {@code thenCompose}-style stage. The stage depends on the applier thread if this future does, or if the
+     * future returned by {@code next} does. The second case is detected only after {@code next} has run, at which time
+     * a thread may already be waiting for the stage.
      */
     private <V, U> CompletableFuture<U> composed(
             Function<? super V, ? extends CompletionStage<U>> next,
@@ -153,8 +155,8 @@ abstract class DispatchedFuture<T extends @Nullable Object> extends CompletableF
     }
 
     /**
-     * Returns a future that completes when this future's {@link #need} does, and that can also be completed
-     * independently.
+     * Returns a new future that signals a dependency on the applier thread. It completes when {@link #need} completes,
+     * and the caller can also complete it without affecting this future.
      */
     private CompletableFuture<Boolean> extensibleNeed() {
         if (need == null || isDone()) {

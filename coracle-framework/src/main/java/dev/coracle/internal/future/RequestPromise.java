@@ -54,8 +54,8 @@ public class RequestPromise<T extends @Nullable Object> extends DispatchedFuture
     private volatile @Nullable Object outcome;
 
     /**
-     * The first waiting thread, which is stored here to avoid an allocation. When that thread stops waiting, it must
-     * ensure that the callbacks run.
+     * The first thread that waits for this promise. It has its own field so that the common case of one waiter needs no
+     * latch. When this thread stops waiting, it must ensure that the callbacks run.
      */
     private volatile @Nullable Thread waiter;
 
@@ -83,8 +83,7 @@ public class RequestPromise<T extends @Nullable Object> extends DispatchedFuture
     }
 
     private void publishAndDispatch(@Nullable Object value) {
-        // Dispatch the callbacks unless a waiter is still registered, which then does so. A waiter that has left may
-        // have missed the outcome.
+        // If a thread is still waiting, it will dispatch the callbacks when it wakes up. Otherwise dispatch them here.
         if (set(value) && !wake()) {
             dispatcher.add(this);
         }

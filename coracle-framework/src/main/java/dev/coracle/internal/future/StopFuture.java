@@ -8,8 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The future that {@code Raft.stopped} returns. All callers share one instance, because a copy per health check would
- * leak memory until the member stops. Callers therefore cannot complete the future, and timeouts apply to a copy.
+ * The future that {@code Raft.stopped} returns. All callers share one instance, because a copy for each call, for
+ * example from a periodic health check, would stay in memory until the member stops. To protect the shared instance,
+ * callers cannot complete it, and methods that add a timeout return a copy.
  */
 public final class StopFuture extends RequestPromise<StopReason> {
     public StopFuture(CallbackDispatcher dispatcher) {

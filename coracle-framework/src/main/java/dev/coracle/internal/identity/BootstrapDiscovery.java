@@ -40,27 +40,32 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether a process with an empty data directory bootstraps a new cluster or joins an existing one. All members
- * are configured with the same list of founders (initial members). The process polls them in rounds, on the thread that
- * starts the member. The following rules hold despite crashes, delays and lost directories:
+ * are configured with the same list of founders (initial members). The process polls all founders repeatedly, on the
+ * thread that starts the member, and each such poll is called a round. The following rules hold despite crashes, delays
+ * and lost directories:
  *
  * <ol>
- *   <li><b>No member ID is used twice.</b> A cluster is bootstrapped with the incarnations (directory IDs) of its
- *       founders. Only the directory with the recorded incarnation takes a founder's ID. Any other directory joins, and
- *       so gets a new ID from a majority. An incarnation is made durable before it is reported, so a founder that
- *       crashes keeps its place.
+ *   <li><b>No member ID is used twice.</b> A new cluster records the incarnation (data directory ID) of each founder.
+ *       Only the directory with the recorded incarnation may take that founder's member ID. Any other directory must
+ *       join the cluster, and so gets a new ID. An incarnation is made durable before it is reported, so a founder that
+ *       crashes keeps its ID.
  *   <li><b>A cluster is bootstrapped only if all founders were empty at the same time.</b> The first founder alone
- *       decides, after two rounds in which all founders reported the same incarnations. One round is not enough: one
- *       founder could become a member after responding, and another could lose its directory before responding.
- *   <li><b>A delayed response cannot revive an earlier cluster.</b> A process discards the result of its own round if,
- *       during that round, it responded to the first founder's decisive round.
+ *       makes this decision, after two rounds in which all founders reported empty directories with the same
+ *       incarnations. One round is not enough, because one founder could become a member after responding, and another
+ *       could lose its directory before responding.
+ *   <li><b>A delayed response cannot revive an earlier cluster.</b> If a process responds to the first founder's second
+ *       round while its own round is in progress, it discards the result of its own round.
  * </ol>
  *
- * <p>If all founders lose their directories, only members that joined later know of the cluster. Those members prevent
- * a second cluster if they respond at the addresses of later StatefulSet pods, or if they call a founder during the
- * request timeout that separates the two rounds.
+ * <p>If all founders lose their directories, only members that joined later still know of the cluster. Such a member
+ * prevents a second cluster in two cases: if it responds at the address of a later StatefulSet pod, or if it contacts a
+ * founder between the two rounds, which are one request timeout apart.
  */
 public final class BootstrapDiscovery implements AutoCloseable {
-    /** The action that the process should take, provided that {@link #decide} then returns true. */
+    /**
+     * The result of the discovery: either bootstrap a cluster or join one. The process may act on this result only if
+     * {@link #decide} then returns true.
+     */
     public sealed interface Outcome {
         /**
          * The decision to become one of a cluster's initial members.
@@ -87,8 +92,8 @@ public final class BootstrapDiscovery implements AutoCloseable {
     private static final Pattern FIRST_POD = Pattern.compile("([^.:]+-)0([.:].*)");
 
     /**
-     * The number of pods beyond the founders that are probed. With three founders, this covers a cluster of nine
-     * members.
+     * The number of further StatefulSet pods that are probed for an existing cluster, in addition to the pods of the
+     * initial members. With three initial members, this covers a cluster of nine.
      */
     private static final int LATER_PODS = 6;
 
@@ -101,12 +106,16 @@ public final class BootstrapDiscovery implements AutoCloseable {
     private final Network network;
     private final Caller caller;
 
-    /** The number of decisive requests that this process had responded to when its latest round started. */
+    /**
+     * The number of times that this process had confirmed its empty directory in the first founder's final check before
+     * bootstrapping, as of the start of this process's latest poll. If the number has grown since then, the poll's
+     * result is outdated.
+     */
     private long promises;
 
     /**
-     * The founders, if every round since {@link #emptySinceNanos} has found all of their directories empty. Otherwise
-     * an empty list.
+     * The initial members, if every poll since {@link #emptySinceNanos} has found all of their data directories empty.
+     * Otherwise an empty list.
      */
     private List<Founder> emptyFounders = List.of();
 
@@ -115,7 +124,10 @@ public final class BootstrapDiscovery implements AutoCloseable {
     private String loggedStatus = "";
     private long loggedNanos;
 
-    /** Opens the Raft port for the search. The data directory must be empty. */
+    /**
+     * Opens the Raft port, so that other processes can query this one during the discovery. The data directory must be
+     * empty.
+     */
     public BootstrapDiscovery(
             MemberConfiguration<?, ?, ?> settings,
             World world,
@@ -135,7 +147,8 @@ public final class BootstrapDiscovery implements AutoCloseable {
         port = new BootstrapPortHandler(settings, directory.promisedIncarnation(), directory.holdsFormerMember());
         network = bind(directory.promisedIncarnation());
         try {
-            // Start the transport, because only a started transport reads handshakes, which reveal who is calling.
+            // Start the transport so that it reads incoming handshakes, which reveal whether members of an existing
+            // cluster are calling.
             network.transport().start(port);
             caller = world.networks().caller(settings.channelCredentials, settings.kind);
         } catch (RuntimeException | Error e) {
@@ -145,8 +158,8 @@ public final class BootstrapDiscovery implements AutoCloseable {
     }
 
     /**
-     * Returns the addresses of the pods that would follow the founders, if the founders are named like the first pods
-     * of a StatefulSet. Otherwise returns an empty list.
+     * Returns the addresses of the next StatefulSet pods, if the given initial members are named like the first pods of
+     * a StatefulSet. Otherwise returns an empty list.
      */
     static List<String> laterPods(List<String> founders) {
         Matcher first = FIRST_POD.matcher(founders.get(0));
@@ -161,8 +174,8 @@ public final class BootstrapDiscovery implements AutoCloseable {
     }
 
     /**
-     * Binds the Raft port. The incarnation serves as a dummy cluster ID, so that the transport refuses calls from every
-     * real cluster.
+     * Binds the Raft port. The data directory's random ID is used as a dummy cluster ID, so that the transport refuses
+     * calls from every real cluster.
      */
     private Network bind(long incarnation) throws StartException {
         try {
@@ -211,8 +224,8 @@ public final class BootstrapDiscovery implements AutoCloseable {
     }
 
     /**
-     * Commits to the latest outcome, and returns false if that outcome is no longer valid. After a successful call, the
-     * directory is no longer reported as empty.
+     * Commits to the result of the last call to {@link #next}. Returns false if that result is no longer valid. After a
+     * successful call, this process no longer tells other processes that its data directory is empty.
      */
     public boolean decide() {
         return port.decide(promises);
