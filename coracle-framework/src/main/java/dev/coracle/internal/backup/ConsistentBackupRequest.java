@@ -23,9 +23,9 @@ public record ConsistentBackupRequest(Step step, long backup, String group, long
          */
         OPEN,
         /**
-         * Advances a group to a backup barrier, and returns the index of the last log entry before the barrier, where
-         * the group's backup ends. If the barrier number is 0, this step only confirms that the group has never used
-         * effects.
+         * Advances a group to a backup barrier, so that the group's backup ends just before that barrier. The response
+         * is the index of the last entry in the group's backup. If the barrier number is 0, this step only confirms
+         * that the group has never used effects.
          */
         MARK,
         /** Returns the next chunk of the snapshot. A short chunk is the last. */

@@ -30,7 +30,7 @@ public record OpenSessionTask(long nonce) implements LeaderTask<SessionId> {
 
     @Override
     public boolean isIdempotent() {
-        return true; // A duplicate session is never used, so it expires before the active ones.
+        return true; // A retry may open an unused extra session, which just expires.
     }
 
     @Override

@@ -34,8 +34,9 @@ final class BootstrapPortHandler implements Admission, CallHandler, TransportLis
     private final Function<Connection, CertificateRoles> roles;
 
     /**
-     * Addresses, other than the founders', at which a member of this cluster may be running. No cluster is bootstrapped
-     * until each has responded that it has no such member. This field and those below are guarded by {@code this}.
+     * Addresses, other than those of the initial members, at which a member of this cluster may be running. No cluster
+     * is bootstrapped until each of these addresses has responded that it has no such member. This field and those
+     * below are guarded by {@code this}.
      */
     private final Set<String> suspects = new LinkedHashSet<>();
 
@@ -43,8 +44,8 @@ final class BootstrapPortHandler implements Admission, CallHandler, TransportLis
     private final Set<String> strangers = new HashSet<>();
 
     /**
-     * The number of decisive requests that this process has responded to. Each such response may allow the first
-     * founder to bootstrap a cluster.
+     * The number of times that this process has confirmed its empty directory in the first initial member's final check
+     * before bootstrapping. After each confirmation, that member may bootstrap a cluster that includes this process.
      */
     private long promises;
 
@@ -79,8 +80,9 @@ final class BootstrapPortHandler implements Admission, CallHandler, TransportLis
     }
 
     /**
-     * Stops reporting the directory as available for bootstrap, provided that {@link #promises} still has the expected
-     * value. Returns whether it did so.
+     * Stops telling other processes that this data directory is empty and available for a new cluster, and returns
+     * true. Does nothing and returns false if {@link #promises} differs from the expected value, because another
+     * process may then have included this one in a new cluster.
      */
     synchronized boolean decide(long expectedPromises) {
         decided = promises == expectedPromises;
@@ -116,7 +118,8 @@ final class BootstrapPortHandler implements Admission, CallHandler, TransportLis
     @Override
     public synchronized void handle(long from, int kind, byte[] request, Responder responder) {
         if (kind != CallKind.PRESENCE.number()) {
-            // Fail like a broken connection. Callers would treat a refusal as a member's final decision.
+            // Fail the call as a broken connection would, so that the caller retries. The caller would treat a refusal
+            // as final.
             responder.unknown("no member yet, " + status);
             return;
         }
@@ -130,7 +133,7 @@ final class BootstrapPortHandler implements Admission, CallHandler, TransportLis
 
     @Override
     public void mistaken(Handshake caller) {
-        // Older versions send no cluster name.
+        // Treat an empty cluster name as a match, because older versions send no name.
         if (caller.clusterId() != settings.ignoreCluster
                 && (caller.clusterName().isEmpty() || caller.clusterName().equals(settings.clusterName))
                 && ClusterKinds.match(caller.clusterKind(), settings.kind)) {

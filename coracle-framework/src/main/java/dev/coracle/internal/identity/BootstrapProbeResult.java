@@ -18,7 +18,7 @@ sealed interface BootstrapProbeResult {
     int EMPTY = 1;
     int MEMBER = 2;
 
-    /** The cluster name and the seed addresses that a process was started with. */
+    /** The cluster name and the addresses of the initial members with which a process was configured. */
     record Configuration(String clusterName, List<String> addresses) {
         void write(ByteWriter out) {
             writeTexts(out.text(clusterName), addresses);
@@ -30,8 +30,8 @@ sealed interface BootstrapProbeResult {
     }
 
     /**
-     * The address and directory ID of one of a cluster's initial members. The member's ID is its position in the list
-     * of founders, starting at 1.
+     * The address and data directory ID of one of a cluster's initial members. The member's ID is its position in the
+     * list of initial members, starting at 1.
      */
     record Founder(String address, long incarnation) {}
 

@@ -13,11 +13,12 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The responses that one round of a {@link BootstrapDiscovery} has collected.
+ * The responses from one poll in which a {@link BootstrapDiscovery} asks the other processes whether they are empty or
+ * belong to a cluster.
  *
- * @param self the state of the local process, which asked
+ * @param self the response that the local process gives
  * @param ignoredCluster the ID of a cluster that the operator has declared unrelated, or 0
- * @param answers the responses by address; includes every founder, even {@code self}
+ * @param answers the responses by address. Includes every initial member, even the local process
  */
 record BootstrapProbeRound(Empty self, long ignoredCluster, Map<String, BootstrapProbeResult> answers) {
     private List<String> founders() {
@@ -59,9 +60,11 @@ record BootstrapProbeRound(Empty self, long ignoredCluster, Map<String, Bootstra
     }
 
     /**
-     * Returns the addresses through which to join. An address that was learned only from a caller is not trusted for
-     * this. Members of older versions are the last resort, because they do not report their cluster, and an emptied one
-     * may have bootstrapped its own.
+     * Returns the addresses through which this process can join the existing cluster. Only the configured addresses and
+     * {@code laterPods} are considered, because an address that was learned from an incoming call is not trusted.
+     *
+     * <p>Members of older versions are used only if no newer member has responded. They do not report their cluster's
+     * ID, so they may belong to a second cluster that was bootstrapped by mistake.
      */
     List<String> joinAddresses(Collection<String> laterPods) {
         List<String> known = members().keySet().stream()
@@ -110,7 +113,7 @@ record BootstrapProbeRound(Empty self, long ignoredCluster, Map<String, Bootstra
         return empty.objection();
     }
 
-    /** Returns the founders that reported an empty data directory. */
+    /** Returns the initial members that reported an empty data directory. */
     List<Founder> emptyFounders() {
         List<Founder> empties = new ArrayList<>();
         for (String address : founders()) {

@@ -20,30 +20,34 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects members that run on a copy of a data directory. Two members on copies of one directory, or a member that
- * resumes from an older copy, would contradict the original's votes and acknowledgments.
+ * Detects members that run on a copy of a data directory. Such a member is dangerous because it can contradict the
+ * votes and acknowledgments of the original.
  *
- * <p>Each directory keeps a history of its starts, and this member remembers the last admitted start of each peer. If a
- * caller's history lacks that start, the caller's directory is an older copy, or the original has since started
- * elsewhere. If the history has that start, the caller is still a copy if the original responds too. A remembered start
- * that is older than the whole history proves nothing. The remembered starts are not persisted, so that a whole cluster
- * can be restored from copies taken at the same time.
+ * <p>Each start of a member gets a new ID, which is added to a history in the member's data directory. Peers send this
+ * history when they connect, and this class remembers the latest start ID of each peer. If a connecting peer's history
+ * lacks the remembered ID, the peer runs on an outdated copy, unless the ID is so old that it was evicted from the
+ * history. If the history has the ID but the earlier process is still running, the newer process is a copy too. The
+ * remembered IDs are not persisted, so that a whole cluster can be restored from copies that were taken at the same
+ * time.
  *
- * <p>Two cases are not detected here: an older copy that starts while all members that remember it are down, and a copy
- * taken since the last start. In the second case, the leader notices that the log is shorter than was acknowledged.
+ * <p>This class does not detect an outdated copy that starts while all members that remember the original are down. It
+ * also does not detect a copy that was taken after the member's latest start. In that case, the leader notices that the
+ * member's log lacks entries that the member had acknowledged.
  */
 public final class CopiedDirectoryDetector {
     /**
-     * The number of election timeouts for which a peer may report a duplicate of this member before this member stops.
-     * The connections of a dead process close sooner than that.
+     * The number of election timeouts for which a peer may keep reporting that another process runs with this member's
+     * data before this member stops. The delay avoids a false alarm after a restart, when the peer has not yet noticed
+     * that the previous process is dead.
      */
     private static final int GRACE_ELECTION_TIMEOUTS = 30;
 
     private static final int MAX_KNOWN = 1_000;
 
     /**
-     * One run of a peer's process, identified by its start ID. The ID is 0 for older versions, in-memory members, and
-     * members that could not record their start. Such runs are identified by their address.
+     * One run of a peer's process, from its start to its exit. A run is identified by its start ID, or by its address
+     * if the start ID is 0. The start ID is 0 for older versions, in-memory members, and members that could not record
+     * their start.
      */
     private record Run(long start, String address) {
         boolean is(@Nullable Run other) {
@@ -52,7 +56,7 @@ public final class CopiedDirectoryDetector {
     }
 
     /**
-     * The runs of one peer that this member has admitted.
+     * The runs (process lifetimes) of one peer that this member has allowed to connect.
      *
      * @param recorded the last run that had a start ID, if there was one
      */
@@ -65,8 +69,9 @@ public final class CopiedDirectoryDetector {
     private final MemberTiming timing;
 
     /**
-     * The admitted runs of each peer, by member ID. The oldest entry is evicted to bound the map, since any caller may
-     * claim any ID. Guarded by {@code this}.
+     * The runs (process lifetimes) of each peer that this member has allowed to connect, by member ID. The map's size
+     * is limited by evicting the oldest entry, because callers can present arbitrary member IDs. Guarded by
+     * {@code this}.
      */
     private final Map<Long, Known> known = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
@@ -100,8 +105,8 @@ public final class CopiedDirectoryDetector {
         List<Long> starts = caller.starts();
         Run run = new Run(starts.isEmpty() ? 0 : starts.get(starts.size() - 1), caller.address());
         Known peer = known.get(caller.node());
-        // Admit the previous run again if it reconnects: it is still running, so it is the original and its successor
-        // is the copy.
+        // If the peer's previous process reconnects, accept it. It is still running, so it is the original, and the
+        // process that connected after it is the copy.
         if (peer == null || run.is(peer.previous)) {
             known.put(caller.node(), new Known(run, null, run));
         } else if (!run.is(peer.current)) {
@@ -118,15 +123,18 @@ public final class CopiedDirectoryDetector {
                         MemberIds.nameOf(caller.node()) + " runs already, and answers at "
                                 + contacts.addressOf(caller.node()));
             }
-            // Forget a run without a start ID whose address the caller has taken over, because that process must have
-            // ended.
+            // Forget the earlier process if it had no start ID and used the caller's address. It must have exited,
+            // since the caller now listens there.
             Run previous = peer.current.start == 0 && peer.current.address.equals(run.address) ? null : peer.current;
             known.put(caller.node(), new Known(run, previous, run.start == 0 ? last : run));
         }
         return Verdict.ACCEPTED;
     }
 
-    /** Called when a peer has admitted this member, which withdraws any objection by that peer. */
+    /**
+     * Called when a peer has accepted this member's connection. Clears any earlier report by that peer that this member
+     * has a duplicate.
+     */
     public void connected(long peer) {
         synchronized (this) {
             objecting.remove(peer);
@@ -154,14 +162,17 @@ public final class CopiedDirectoryDetector {
         return objecting.contains(peer);
     }
 
-    /** Stops this member if the peer is reachable and still reports a duplicate. */
+    /**
+     * Stops this member if the given peer is reachable and still reports that another process runs on a copy of this
+     * member's data directory.
+     */
     private void recheck(long peer, String text) {
         String address = contacts.addressOf(peer);
         if (address == null || !isObjecting(peer)) {
             return;
         }
         var unused = contacts.memberAt(address).thenAccept(responder -> {
-            // The peer may have admitted this member during the call.
+            // Check again, because the peer may have accepted this member's connection during the call.
             if (isObjecting(peer) && responder == peer) {
                 stop(peer, text);
             } else if (isObjecting(peer)) {

@@ -25,13 +25,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects a founder (initial member) that has bootstrapped a second cluster because its data directory was emptied, and
- * stops it when the original cluster calls. The stop is recorded in the directory, so a restart does not bring the
- * second cluster back.
+ * Detects that this member has bootstrapped a second cluster by mistake, which happens when an initial member restarts
+ * with an emptied data directory. The member is stopped when the original cluster contacts it. The stop is recorded in
+ * the data directory, so that a restart does not bring the second cluster back.
  *
- * <p>An unrelated cluster may also call a reused address. The member therefore stops only if all evidence fits an
- * emptied founder, and otherwise logs a warning. A new single-member cluster with the name and address of an older one
- * also fits the evidence. Only the operator can resolve that case, with {@code RaftBuilder.ignoreCluster}.
+ * <p>An unrelated cluster may also contact this member if an address has been reused. The member therefore stops only
+ * if the caller's details fit the original cluster, and otherwise logs a warning. A deliberately new cluster with the
+ * name and address of an older one is stopped too, unless the operator sets {@code RaftBuilder.ignoreCluster}.
  */
 public final class DuplicateClusterDetector {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -50,8 +50,8 @@ public final class DuplicateClusterDetector {
     private final Map<Long, String> warnings = Collections.synchronizedMap(new LinkedHashMap<>());
 
     /**
-     * Whether a call is being deferred until the log has been replayed. Only one is kept, since one is enough to stop
-     * the member. Accessed only by the worker thread.
+     * Whether a call from another cluster is waiting to be handled after the log has been replayed. Further calls are
+     * dropped in the meantime, because one call is enough to stop this member. Accessed only by the worker thread.
      */
     private boolean callDeferred;
 
@@ -79,8 +79,9 @@ public final class DuplicateClusterDetector {
     }
 
     /**
-     * Refuses to start a founder that was stopped by a call from another cluster. If the settings say to ignore that
-     * cluster, the block is removed permanently instead.
+     * Throws if this member was stopped earlier because its cluster appeared to be a duplicate of an existing cluster.
+     * If the settings say to ignore that other cluster, this method instead deletes the record of the stop, so that the
+     * member can start.
      */
     public static void requireReleased(MemberConfiguration<?, ?, ?> settings, DataDirectory directory)
             throws StartException, StorageException {
@@ -142,8 +143,8 @@ public final class DuplicateClusterDetector {
     }
 
     /**
-     * Defers handling a call until the replayed log shows whether any member has joined. The call is kept because the
-     * other cluster may not call again.
+     * Postpones handling a call from another cluster until the log has been replayed, which shows whether any member
+     * has joined this cluster. The call is remembered because the other cluster may not call again.
      */
     private void defer(Handshake caller) {
         if (!callDeferred) {
@@ -158,8 +159,9 @@ public final class DuplicateClusterDetector {
     }
 
     /**
-     * Returns whether the caller may have intended to reach this member. The IDs need not match: a founder had a
-     * different ID if it was restored from a backup, or had rejoined after an earlier data loss.
+     * Returns whether a caller from another cluster may have intended to reach this member, as it was before its data
+     * was lost. This is possible even if the caller expects a different member ID, because the member may have had that
+     * ID after a restore or after rejoining.
      */
     private boolean mayMeanThisMember(Handshake caller, ClusterFile file) {
         return caller.receiver() == file.id()
@@ -168,7 +170,7 @@ public final class DuplicateClusterDetector {
                                 || settings.seedAddresses().contains(caller.address())));
     }
 
-    /** Returns whether this member founded its cluster at its current address. */
+    /** Returns whether this member bootstrapped its cluster alone, at the address that it still has. */
     private boolean isFounderHere(ClusterFile file) {
         return directory.isFounder()
                 && file.firstMembers().stream()
@@ -177,8 +179,8 @@ public final class DuplicateClusterDetector {
     }
 
     /**
-     * Returns whether the caller may belong to the cluster that this founder originally bootstrapped. An empty cluster
-     * name counts as a match, because older versions send none.
+     * Returns whether the caller may belong to an earlier cluster that this member bootstrapped before its data
+     * directory was emptied. An empty cluster name is treated as a match, because older versions send no name.
      */
     private boolean mayBeFirstCluster(Handshake caller, ClusterFile file) {
         return caller.clusterId() != settings.ignoreCluster

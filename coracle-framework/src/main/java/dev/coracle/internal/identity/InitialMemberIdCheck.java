@@ -26,9 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the other initial members to confirm that this node's ID belongs to its data directory. The node participates in
- * Raft only after a majority of them have confirmed. Any two majorities share a member, which remembers the first
- * directory and refuses a second one. A node whose directory was emptied therefore cannot vote twice in a term.
+ * Asks the other initial members to confirm that this node's member ID belongs to its data directory. The node
+ * participates in Raft only after a majority has confirmed this. Each member remembers the first directory that it
+ * confirms for an ID, and refuses any other. Because any two majorities overlap, a node whose directory was emptied
+ * cannot get its ID confirmed again, and so cannot vote twice in a term.
  */
 public final class InitialMemberIdCheck {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -64,7 +65,7 @@ public final class InitialMemberIdCheck {
         lastLogNanos = clock.nanoTime();
     }
 
-    /** Starts the check, which runs on the worker. */
+    /** Starts asking the other initial members to confirm this node's ID. The calls are made on the worker thread. */
     public static InitialMemberIdCheck begin(Caller caller, World.Worker worker, Clock clock, ClusterFile file) {
         InitialMemberIdCheck check = new InitialMemberIdCheck(caller, worker, clock, file);
         worker.execute(check::round);
@@ -121,8 +122,8 @@ public final class InitialMemberIdCheck {
     private void onReply(Member member, byte[] reply, @Nullable Throwable error) {
         pendingCalls--;
         if (error == null) {
-            // Check the responder's ID, because a stale host name may lead to another member, which must not count
-            // twice. Older versions send no ID.
+            // Check the responder's ID, because a stale host name may resolve to a different member, whose confirmation
+            // would then be counted twice. Older versions send no ID.
             if (reply.length < Long.BYTES || ByteBuffer.wrap(reply).getLong() == member.id()) {
                 agreed.add(member.id());
             }

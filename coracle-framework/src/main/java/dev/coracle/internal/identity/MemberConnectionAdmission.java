@@ -178,7 +178,10 @@ public final class MemberConnectionAdmission implements Admission {
         }
     }
 
-    /** Confirms a node's identity, after durably recording that the node's ID is valid only with this incarnation. */
+    /**
+     * Confirms to another node that its member ID belongs to its data directory. The pair is first recorded durably, so
+     * that this member never confirms a different directory for the same ID.
+     */
     public void confirm(RemoteMemberIdentity other, CallHandler.Responder responder) {
         ClusterFile file = directory.member();
         MemberTable table = replica.membership().table();

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Asks the founders at startup whether this member was removed while it was down, so that it can rejoin without another
- * restart.
+ * Asks the initial members at startup whether this member was removed from the cluster while it was down. If so, the
+ * member can rejoin during this start, instead of stopping and needing another restart.
  */
 public final class StartupRemovalCheck {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -19,9 +19,11 @@ public final class StartupRemovalCheck {
     private StartupRemovalCheck() {}
 
     /**
-     * Asks whether this member was removed. The future completes with the first response from the member's cluster, or
-     * with false if there is none. A reported removal is always committed. A removal that this check misses stops the
-     * member later, and is detected at the next start.
+     * Asks the members at the given addresses whether this member was removed. The future completes with the first
+     * response from the member's own cluster, or with false if there is no such response.
+     *
+     * <p>A result of true is reliable, but false may be outdated. In that case the member learns of its removal later
+     * and stops.
      */
     public static CompletableFuture<Boolean> ask(Caller caller, List<String> addresses, ClusterFile member) {
         CompletableFuture<Boolean> removed = new CompletableFuture<>();

@@ -52,7 +52,7 @@ public final class FailureAdvice {
      */
     public static boolean isTemporary(@Nullable Throwable failure) {
         Throwable cause = failure;
-        // The limit guards against a cycle of causes.
+        // Limit the depth, because the chain of causes could contain a cycle.
         for (int depth = 0; cause != null && depth < 10; depth++, cause = cause.getCause()) {
             if ((cause instanceof StorageException storage && storage.isTemporary())
                     || (cause instanceof IOException
@@ -71,8 +71,9 @@ public final class FailureAdvice {
     }
 
     /**
-     * Returns the advice for a command that threw an exception. {@code skipSetting} is the name under which the
-     * operator knows the {@code skipEntry} setting.
+     * Returns the advice to the operator about a command that threw an exception.
+     *
+     * @param skipSetting the name of the {@code skipEntry} setting to show in the advice
      */
     public static String of(CommandTracker.Failed command, long clusterId, String skipSetting) {
         Class<?> type = command.type();

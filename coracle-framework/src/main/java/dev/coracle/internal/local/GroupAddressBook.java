@@ -19,15 +19,18 @@ public interface GroupAddressBook {
     @Nullable
     String addressOf(long id);
 
-    /** Returns the members' addresses that are known without reading the log, by member ID. */
+    /**
+     * Returns the members' addresses that are stored outside the Raft log, and so are available before the log is
+     * replayed. The keys are member IDs.
+     */
     SortedMap<Long, String> recorded();
 
     /** Passes the {@link #recorded} addresses to the transport. */
     void connectRecorded();
 
     /**
-     * Returns whether a member, possibly this one, is reachable at an address other than the given one. A member counts
-     * as reachable until a connection to it fails.
+     * Returns whether the member with the given ID, which may be the local member, is reachable at an address other
+     * than {@code address}. A member is assumed to be reachable until a connection to it fails.
      */
     boolean isReachableElsewhere(long id, String address);
 

@@ -15,9 +15,8 @@ public interface GroupStorage {
     /**
      * Opens the snapshot store and prepares to open the log. Called once.
      *
-     * @param machine the state machine that takes and restores snapshots; not used for that if the member's state
-     *     machine is disk-based
-     * @param member the member's services for a disk-based state machine; otherwise unused
+     * @param machine the state machine that takes and restores snapshots if the state is kept on the heap
+     * @param member the services that a disk-based state machine needs. Unused if the state is kept on the heap
      */
     MemberStores open(StateMachine<?, ?> machine, DiskStateMachineManager.MemberServices member)
             throws StorageException;
@@ -52,7 +51,10 @@ public interface GroupStorage {
      */
     void keepLockedUntil(CompletableFuture<?> released);
 
-    /** Returns the store in which the member records that its effects have matched the log. */
+    /**
+     * Returns the store in which the member records the log indexes for which its effects (events, messages and timers)
+     * matched the digests in the log.
+     */
     MatchedDigestStore agreements();
 
     /** Returns the free disk space in bytes, or -1 if unknown. May block. */

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A late-bound {@link Network}, for components that handle calls and so must exist before the port is opened. */
+/**
+ * A holder for a {@link Network} that is set later. Components that handle incoming calls use this holder, because they
+ * must be created before the port is opened.
+ */
 public final class LateBoundNetwork implements Caller {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 

@@ -23,9 +23,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the addresses of the other members, and how long each member has been unreachable.
  *
- * <p>The log records each address, but a member may report a newer one in a handshake or a response. The log can be
- * stale, because only a leader updates it and a restored snapshot holds old addresses. If the two addresses differ, the
- * one at which the expected member responds is used.
+ * <p>The Raft log records each member's address, but that address can be stale, because only a leader updates it and a
+ * restored snapshot contains old addresses. A member may therefore report a different address in a handshake or a
+ * response. If the logged and the reported address differ, this class probes both, and uses the one at which the member
+ * responds.
  */
 public final class MemberAddressTracker implements GroupAddressBook {
     private final RaftNodeHolder node;

@@ -19,8 +19,8 @@ public final class MemberLifecycle {
     private final CompletableFuture<StopReason> stopped = new CompletableFuture<>();
 
     /**
-     * The stop reason for a command that threw an exception, or null if none has. Set before it can become the member's
-     * stop reason.
+     * The stop reason that was created when a command threw an exception, or null if no command has. It is kept so that
+     * this kind of failure can be distinguished from others.
      */
     private volatile @Nullable StopReason commandFailure;
 
@@ -50,8 +50,9 @@ public final class MemberLifecycle {
     }
 
     /**
-     * Returns whether the member has failed in a way that corrupt files could explain. This excludes a normal close, a
-     * command that threw an exception, and effects that differ from the log.
+     * Returns whether the member has stopped with a failure that corrupt files could have caused. Returns false if the
+     * member was closed normally, if a command threw an exception, or if the application produced different effects
+     * than the log records.
      */
     public boolean suspectsFiles() {
         StopReason reason = stopReason.get();

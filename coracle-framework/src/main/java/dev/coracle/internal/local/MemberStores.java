@@ -24,7 +24,8 @@ import java.nio.file.Path;
  * @param snapshots the snapshots in the form that the node reads and writes
  * @param streams the same snapshots as self-contained streams, which are sent to other members, received and backed up
  * @param machine writes and restores the state machine's snapshots
- * @param ending stops all changes to checkpoints; closed before the directory is unlocked
+ * @param ending a handle that prevents further changes to checkpoints when it is closed. It must be closed before the
+ *     data directory is unlocked
  */
 public record MemberStores(
         SnapshotStore snapshots,
@@ -63,8 +64,8 @@ public record MemberStores(
                 diskMachine,
                 () -> {
                     LogStore opened = log.open();
-                    // Delete unused checkpoints only after the log has opened. If the start is refused because a .snap
-                    // file is missing, its checkpoint must be kept.
+                    // Delete unused checkpoints only after the log has opened successfully. If opening fails because a
+                    // .snap file is missing, that file's checkpoint must not be deleted as unused.
                     checkpoints.sweep();
                     return opened;
                 },
@@ -88,7 +89,7 @@ public record MemberStores(
                     SnapshotHeader.read(source.data()).table().member(member);
             return details != null && details.incarnation() == incarnation;
         } catch (IOException | StorageException e) {
-            // The snapshot is corrupt or has no header, so its origin is unknown.
+            // The snapshot is corrupt or has no header, so it is unknown which members it lists.
             return false;
         }
     }

@@ -27,8 +27,8 @@ public final class MembershipView {
     }
 
     /**
-     * Returns the member with the given ID in the role of leader, or the current leader if the ID is
-     * {@link RawNode#NONE}. Returns null if the leader's address is unknown.
+     * Returns a {@link Member} with the leader role for the given ID. If the ID is {@link RawNode#NONE}, the current
+     * leader is used. Returns null if no leader is known, or if its address is unknown.
      */
     public @Nullable Member leader(long id) {
         long leader = id == RawNode.NONE ? node.leader() : id;

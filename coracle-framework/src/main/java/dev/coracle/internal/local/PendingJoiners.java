@@ -8,7 +8,10 @@ import java.util.concurrent.TimeUnit;
 
 /** Tracks the learners that asked to become voters while this member was the leader. Thread-safe. */
 public final class PendingJoiners {
-    /** A joiner that awaits promotion and is unreachable for this long is assumed to have given up. */
+    /**
+     * How long a learner that awaits promotion may be unreachable before the leader assumes that it has abandoned its
+     * attempt to join.
+     */
     private static final long JOINER_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final GroupAddressBook contacts;
@@ -23,7 +26,10 @@ public final class PendingJoiners {
         awaitingVote.add(id);
     }
 
-    /** Stops tracking promoted joiners, so that they do not count as joiners if they are demoted later. */
+    /**
+     * Stops tracking the learners that have become voters. If such a member is demoted later, it must not be mistaken
+     * for a new member that awaits promotion.
+     */
     public void membershipChanged(ConfState configuration) {
         awaitingVote.removeIf(configuration.voters()::contains);
     }

@@ -138,7 +138,10 @@ public final class GroupCallDispatcher {
         responder.answer(list.encode());
     }
 
-    /** Reads an index and a deadline, and runs {@code answer} on the applier once that entry is applied. */
+    /**
+     * Reads a log index and a deadline from a request, and runs {@code answer} on the applier thread once the entry at
+     * that index has been applied.
+     */
     private void whenApplied(ByteReader in, Responder responder, Runnable answer) throws MalformedException {
         long index = in.int64("index");
         Reply<Long> reply = ReplyCallbacks.of(

@@ -26,7 +26,7 @@ import java.util.random.RandomGenerator;
  * process, such as the data directory and the port. Implementations are thread-safe.
  */
 public interface GroupContext {
-    /** The parts of a group that depend on its dialect. */
+    /** The parts of a group's behavior that differ between Coracle's native protocol and the raft-rs protocol. */
     record DialectRules(LogFormat format, LeaderMembershipPolicy leaderRules, ForeignLeaderForwarder foreignLeaders) {}
 
     GroupIdentity identity();
@@ -34,8 +34,8 @@ public interface GroupContext {
     DialectRules dialect();
 
     /**
-     * Returns the membership protocol. Not called before {@link GroupEngine#prepare}, so the protocol may be built from
-     * the group's own components.
+     * Returns the protocol for membership changes. This method is not called before {@link GroupEngine#prepare}, so an
+     * implementation may build the protocol from the group's own components.
      */
     MembershipProtocol protocol();
 
@@ -88,7 +88,7 @@ public interface GroupContext {
     /** Returns the time at which the member's certificate expires, or empty if it has no certificate. */
     Optional<Instant> certificateExpiry();
 
-    /** Returns the tracker of the last backup, which refers to the whole cluster even for a hosted group. */
+    /** Returns the tracker of the last backup's time. On a host, all groups share the tracker of the whole cluster. */
     LastBackupTracker lastBackup();
 
     /** Disconnects the group from the network. Called at shutdown, after the node's threads have ended. */

@@ -179,8 +179,8 @@ public final class GroupEffects implements AutoCloseable {
             if (decisions == null) {
                 pacer.onGrowth(growthBytes);
             } else {
-                // Do not pace here: a deciding state machine limits its commands to the free capacity, and they must
-                // not slow down incoming messages.
+                // Notify the decision loop without throttling. A deciding state machine already limits its commands to
+                // the free capacity, and throttling them would also slow down incoming messages.
                 decisions.onChange();
             }
             limits.account();
@@ -225,7 +225,10 @@ public final class GroupEffects implements AutoCloseable {
         work.wake();
     }
 
-    /** Returns whether this member withholds its effects because they differ from those in the log. */
+    /**
+     * Returns whether this member has stopped carrying out effects (events, messages and timers) because its
+     * application produced different effects than the log records.
+     */
     public boolean areWithheld() {
         return changes.withholdsEffects();
     }

@@ -67,9 +67,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles and stops one member of a group. This class passes each component its collaborators, so no component
- * references the engine. To start the member, its process calls {@link #prepare}, gives the {@link #replica} its
- * initial membership, and runs the {@link NodeStarter}.
+ * Creates the components of one member of a group, wires them together, and stops them. To start the member, call
+ * {@link #prepare}, give the {@link #replica} its initial membership, and then run the {@link NodeStarter}.
  */
 public final class GroupEngine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final MemberConfiguration<C, R, S> settings;
@@ -104,7 +103,10 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     private final GroupCallDispatcher calls;
     private final GroupObserver observer;
 
-    /** The route for queries, which are retried more cautiously than the tasks on {@link #route}. */
+    /**
+     * The route to the leader for queries. It is separate from {@link #route} because a query that may have hung or
+     * crashed a leader must not be retried on the next one.
+     */
     private final LeaderRoute queryRoute;
 
     /**
@@ -273,8 +275,9 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     }
 
     private CommandSender<C, R> newCommands() {
-        // The log index distinguishes the sessions of one cluster, so the nonce only has to differ between clusters.
-        // The incarnation is not enough: a new cluster created from this directory keeps it.
+        // The nonce only has to make session IDs unique across clusters, because the log index makes them unique within
+        // one. The data directory's ID alone is not enough, because a cluster that is recovered from this directory
+        // keeps that ID.
         long nonce = context.identity().incarnation() ^ context.identity().clusterId();
         return new CommandSender<>(
                 new CommandSender.Options<>(

@@ -38,8 +38,8 @@ public final class GroupObserver implements RaftObserver {
     private ConfState configuration = Membership.NONE.configuration();
 
     /**
-     * The latest membership that the replay at startup has applied, or null once it has been written to the application
-     * log.
+     * The latest membership that was applied while replaying the Raft log at startup, and that has not been reported in
+     * a log message yet. Null if there is none.
      */
     private final AtomicReference<@Nullable Membership> replayed = new AtomicReference<>();
 
@@ -78,8 +78,8 @@ public final class GroupObserver implements RaftObserver {
         counters.leaderChanged(leader, clock.nanoTime());
         effects.onLeader(leader, term);
         if (leader != node.id()) {
-            // Call this directly rather than on the worker, which may block on the disk. The refusal must reach the
-            // client before the client finds the new leader.
+            // Call this directly rather than on the worker, which may block on the disk. A client must learn that its
+            // query hangs before it finds the new leader and retries the query there.
             queries.onLeadershipLost();
         }
         worker.execute(() -> {
@@ -112,8 +112,8 @@ public final class GroupObserver implements RaftObserver {
     }
 
     /**
-     * Logs a membership change. Of the old changes that are replayed at startup, only the final result is logged,
-     * because they would read like new ones.
+     * Writes a log message about a membership change. For the old changes that are replayed at startup, only the final
+     * membership is reported, because the others could be mistaken for new changes.
      */
     private void logMembers(Membership current) {
         if (!node.wasRecovered(current.index())) {

@@ -67,9 +67,9 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
     static final long MAX_TIMEOUT_NANOS = TimeUnit.HOURS.toNanos(1);
 
     /**
-     * The time limit for decoding and checking a command that its client retries automatically. These steps block the
-     * sender's connection. After two seconds without a response, the client would retry the command through other
-     * members, and block those too.
+     * The time limit for decoding and checking a command that its client retries automatically. The client's connection
+     * is blocked during these steps, and after two seconds without a response the client would retry through other
+     * members and block those too. This limit ensures that the command is refused before that happens.
      */
     private static final long MAX_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1400);
 
@@ -240,7 +240,8 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
             reply.failed(node.notRunning());
         } else if (head.relayed() && local.node().view().leader() != node.id()) {
             if (task.isReadOnly()) {
-                // Treat a relayed query as potentially slow, because only the leader knows whether it is a long poll.
+                // Mark a forwarded query as possibly waiting for a long time, because only the leader knows whether it
+                // is a long poll.
                 responder.waits();
             }
             gate.pass(needed.version(), deadlineNanos, reply, () -> {

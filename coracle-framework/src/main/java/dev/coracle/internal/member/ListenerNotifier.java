@@ -39,7 +39,10 @@ final class ListenerNotifier {
      */
     private volatile long leadingTerm;
 
-    /** The last term in which this member led and had applied everything that earlier leaders acknowledged. */
+    /**
+     * The last term in which this member was the leader and had applied all entries that were committed in earlier
+     * terms.
+     */
     private volatile long readyTerm;
 
     // The state that the listeners were last told. Accessed only by the worker thread.
@@ -137,7 +140,7 @@ final class ListenerNotifier {
             }
         }
         List<Member> members = current != null ? current.members() : notifiedMembers;
-        // A change of leader alone is not a change of members.
+        // Treat the leader as an ordinary voter, so that a leader change is not reported as a membership change.
         List<Member> normalized = members.stream()
                 .map(member ->
                         member.role() == Member.Role.LEADER ? Member.voter(member.id(), member.address()) : member)

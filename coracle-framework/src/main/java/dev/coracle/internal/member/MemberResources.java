@@ -71,7 +71,10 @@ public final class MemberResources {
         parts = List.of(worker, backupWorker);
     }
 
-    /** Sets the components to close at shutdown, in order. Closing them must close both workers. */
+    /**
+     * Sets the components to close at shutdown, in order. The list must include the components that close
+     * {@link #worker} and {@link #backupWorker}.
+     */
     void closeAtStop(long memberId, List<AutoCloseable> assembled) {
         id = memberId;
         parts = assembled;
@@ -127,8 +130,8 @@ public final class MemberResources {
             lifecycle.stopped().complete(reason);
             listeners.changed();
         } finally {
-            // Run the callbacks last, since they may block. Run them on this thread, since there may be no memory to
-            // dispatch them.
+            // Run the application's stop callbacks last, because they may block. Run them on this thread, because there
+            // may not be enough memory to hand them to another.
             stopCallbacks.run(stoppedForApplication);
         }
     }
@@ -138,8 +141,8 @@ public final class MemberResources {
         try {
             part.close();
         } catch (Exception | OutOfMemoryError e) {
-            // Log errors only after a normal stop, because a failed log throws its original error again when it is
-            // closed.
+            // Report the error only after a normal stop. After a failure, closing the Raft log would just repeat the
+            // original error.
             StopReason reason = lifecycle.stopReason();
             if (reason == null || reason.kind() != StopReason.Kind.FAILED) {
                 log.warn("while stopping: {}", e.toString());

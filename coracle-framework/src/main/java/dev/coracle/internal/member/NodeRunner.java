@@ -135,8 +135,8 @@ final class NodeRunner {
         context.protocol().configure(builder);
         settings.budgets.configure(builder);
         if (settings.inMemory) {
-            // Take snapshots regardless of log growth: they bound the size of an in-memory log, and cost no disk
-            // writes.
+            // Take snapshots even if the log is still small relative to the state. In memory, a snapshot costs no disk
+            // writes, and it limits the size of the log.
             builder.snapshotGrowthPercent(0);
         }
         if (settings.snapshotEntries > 0) {
@@ -186,7 +186,10 @@ final class NodeRunner {
                 : replica.skips().flaggedFor(0, log.read(MemberStores.GROUP, low, high, maxBytes));
     }
 
-    /** Stops the node's threads. Waits for a {@link #run} in progress; a later one sees the stop and fails. */
+    /**
+     * Stops the node's threads. If {@link #run} is in progress, this method waits for it. A later call to {@code run}
+     * fails because the member has stopped.
+     */
     synchronized void closeAgents() throws Exception {
         if (agents != null) {
             agents.close();

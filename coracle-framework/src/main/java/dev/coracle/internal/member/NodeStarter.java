@@ -26,14 +26,20 @@ import java.util.function.BooleanSupplier;
 
 /** Starts a member's Raft node, and reports whether the start has succeeded. */
 public final class NodeStarter {
-    /** How many times the intended first leader tries to campaign, at ten attempts per tick. */
+    /**
+     * The maximum number of attempts to start an election on a member that should become the first leader. Ten attempts
+     * are made per tick.
+     */
     private static final int MAX_CAMPAIGN_ATTEMPTS = 1_000;
 
     private final NodeRunner runner;
     private final RaftNodeHolder node;
     private final ReplicatedState<?, ?> replica;
     private final ReusableStateMachineWrapper<?, ?> machine;
-    /** Returns false while it is still unknown whether the state machine is compatible with the effects in its log. */
+    /**
+     * Tells whether the check that the state machine reproduces the effects recorded in its log has finished. The
+     * member's start is not complete until then.
+     */
     private final BooleanSupplier fitsLog;
 
     private final MemberLifecycle lifecycle;
@@ -96,7 +102,8 @@ public final class NodeStarter {
 
             @Override
             public void failed(Failure failure) {
-                // Without a deadline, the read fails only if the node stops, which is reported separately.
+                // Ignore the failure. This read has no deadline, so it fails only if the node stops, which is reported
+                // separately.
             }
         });
     }
@@ -145,7 +152,8 @@ public final class NodeStarter {
     public static void requireRunning(MemberLifecycle lifecycle) throws StartException, StorageException {
         StopReason reason = lifecycle.stopReason();
         if (reason == null || reason.kind() == StopReason.Kind.REMOVED) {
-            // Removal while the member was down does not fail the start, however early it is reported.
+            // Do not fail the start just because the member was removed while it was down, even if the member learns
+            // this during the start.
             return;
         }
         if (reason.cause() instanceof RestoreException failure) {

@@ -21,8 +21,8 @@ import java.util.function.Supplier;
  */
 final class ReportedPeerStorageView implements PeerStorageView {
     /**
-     * The number of election timeouts to wait for a majority's versions. It exceeds the interval between two polls for
-     * versions.
+     * The number of election timeouts to wait for a majority of the voters to report their versions. The wait is longer
+     * than the interval at which versions are requested, so it includes at least one request.
      */
     private static final int WAIT_ELECTION_TIMEOUTS = 4;
 
@@ -32,8 +32,8 @@ final class ReportedPeerStorageView implements PeerStorageView {
     private final MemberTiming timing;
 
     /**
-     * Whether {@link #awaitsMajority} last found a leader but too few known versions. The next field holds the time
-     * since when.
+     * Whether {@link #awaitsMajority} is currently waiting for more voters to report their versions. If so,
+     * {@link #waitingSinceNanos} is the time at which the wait began.
      */
     private boolean waiting;
 
@@ -47,7 +47,10 @@ final class ReportedPeerStorageView implements PeerStorageView {
         this.timing = timing;
     }
 
-    /** Waits only while there is a leader, which shows that a majority is running and can respond. */
+    /**
+     * {@inheritDoc} The wait continues only while there is a leader, because a leader shows that a majority is running
+     * and can respond.
+     */
     @Override
     public boolean awaitsMajority() {
         if (!waiting) {

@@ -5,8 +5,8 @@ import dev.coracle.node.Transport;
 import dev.coracle.raft.Message;
 
 /**
- * A transport wrapper that flags skipped entries when they are sent to new members. See
- * {@link SkippedEntries#flaggedFor}.
+ * A transport wrapper for log entries that an operator has told the cluster to skip. When such an entry is sent to a
+ * new member, the wrapper adds a flag so that the new member skips it too. See {@link SkippedEntries#flaggedFor}.
  */
 record SkipFlaggingTransport(Transport next, SkippedEntries skips) implements Transport {
     @Override

@@ -102,8 +102,8 @@ final class StopCallbacks {
     }
 
     /**
-     * Returns whether a thread is inside {@link System#exit}. Such a callback never returns, and waits for the shutdown
-     * hook that may be closing this member.
+     * Returns whether a thread is inside {@link System#exit}. Waiting for such a thread is pointless, because it never
+     * returns and is itself waiting for the shutdown hooks, one of which may be closing this member.
      */
     private static boolean isExiting(Thread thread) {
         return Stream.of(thread.getStackTrace())

@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks the leader to record this member's address and incarnation if they differ from the log. */
+/**
+ * Asks the leader to record this member's current address and data directory ID in the Raft log, if the log has
+ * different values.
+ */
 public final class AddressAnnouncer {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
@@ -78,7 +81,8 @@ public final class AddressAnnouncer {
                     ReplyCallbacks.of(done -> onCompleted(own, null), failure -> onCompleted(own, failure.text()));
             new RetryingRequest<>(route, task, deadlineNanos, reply).begin();
         } else {
-            // Relay through other members: a member that the leader cannot reach does not know the leader.
+            // Send the request through other members. If the leader still uses this member's old address, this member
+            // receives no heartbeats and does not know the leader.
             var unused = relay(task, others, deadlineNanos)
                     .whenComplete(
                             (nothing, failure) -> onCompleted(own, failure == null ? null : failure.getMessage()));

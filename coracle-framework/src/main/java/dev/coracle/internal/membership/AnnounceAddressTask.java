@@ -16,7 +16,10 @@ import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.node.Reply;
 
-/** Records a member's address in the log, and its incarnation if that is not known yet. */
+/**
+ * Records a member's address in the Raft log. Also records the member's data directory ID (incarnation) if the log does
+ * not have it yet.
+ */
 public record AnnounceAddressTask(long id, String address, long incarnation) implements VoidTask {
     public AnnounceAddressTask {
         AddressValidator.require("address", address, 1);
@@ -53,8 +56,9 @@ public record AnnounceAddressTask(long id, String address, long incarnation) imp
             if (known == null) {
                 reply.failed(ReplyCallbacks.refused(RefusalPhrase.NO_MEMBER.words(MemberIds.nameOf(id))));
             } else if (local.contacts().isReachableElsewhere(id, address)) {
-                // Refuse: either a copy of the member's directory is running, or the member's old connection is still
-                // open, in which case it will retry.
+                // Refuse the new address while the member still appears reachable at its old one. Either a copy of the
+                // member is running there, or the old connection has not closed yet, in which case a retry will
+                // succeed.
                 reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(id) + " still answers at "
                         + local.contacts().addressOf(id)));
             } else {

@@ -25,11 +25,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes the membership like raftify's ChangeConfig. Nodes are added by address, and are assigned a new ID if theirs
- * is 0. Multiple changes enter a joint configuration that must be left explicitly. Joining nodes also use this request
- * for their promotion, because leaders of all versions support it.
+ * A request to add or remove members, modeled on the ChangeConfig call of the raftify library. Nodes are added by
+ * address, and a node whose ID is 0 is assigned a new one. A request with several changes enters a joint configuration,
+ * which must be left explicitly. Joining nodes also use this request to be promoted to voters, because leaders of all
+ * versions support it.
  *
- * @param sender the ID of the member that sent the request, or 0 for none; not part of the encoding
+ * @param sender the ID of the member that sent the request, or 0 for none. It is not part of the encoding
  */
 public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> changes, long sender)
         implements LeaderTask<List<Long>> {

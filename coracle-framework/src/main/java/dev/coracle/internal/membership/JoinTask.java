@@ -37,9 +37,9 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
     private static final Duration IDENTIFY_TIMEOUT = Duration.ofSeconds(2);
 
     /**
-     * How often the leader tries to call the joining node. The leader may have two dead connections to a reused
-     * address, one for frames and one for gRPC. Each failed call discards one, so only a third failure shows that the
-     * node is unreachable.
+     * The maximum number of times that the leader tries to call the joining node. If the node's address was reused, the
+     * leader may still have two dead connections to it, one for each transport protocol. Each failed call discards one
+     * of them, so only a third failure shows that the node is unreachable.
      */
     private static final int IDENTIFY_ATTEMPTS = 3;
 
@@ -104,8 +104,9 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
     }
 
     /**
-     * Calls the node before adding it, to verify that it is reachable and owns the address, which may have been another
-     * member's. Nodes of older versions do not request promotion, so they are added as voters directly.
+     * Calls the joining node before adding it, to verify that the node is reachable and really listens at the address
+     * that it gave. The response also shows whether the node runs an older version. Such a node is added as a voter
+     * directly, because it would never request its own promotion.
      */
     private void identify(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         var unused = call(CallKind.IDENTIFY_JOINER, local, IDENTIFY_ATTEMPTS).whenComplete((response, error) -> {
@@ -201,8 +202,8 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
     }
 
     /**
-     * Returns whether another member's current address is the one that the joining node now has. Returns false for a
-     * member that has moved, even if the log still has its old address.
+     * Returns whether another member was last known to be at the joining node's address. Returns false for a member
+     * that is known to have moved, even if the log still has its old address.
      */
     private boolean hadAddress(long member, MemberTable.Details known, LeaderTaskContext local) {
         return known.address().equals(address)
@@ -211,8 +212,8 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
     }
 
     /**
-     * Returns the prefix of the refusal message for a joining node that cannot use its address yet. Released leaders
-     * send the same prefix.
+     * Returns the prefix of the error message that tells a joining node that it cannot use its address yet. The prefix
+     * must not change, because joining nodes recognize it in responses from released versions too.
      */
     public static String aboutAddress(String address) {
         return "address: " + address + ": ";
@@ -241,8 +242,8 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         List<Long> unawaited = new ArrayList<>(List.of(id));
         members.table().members().forEach((member, known) -> {
             boolean sameAddress = hadAddress(member, known, local);
-            // Demote a replaced host instead of removing it, because a group may still need its replica. It is removed
-            // once no group uses it.
+            // Demote a replaced host to a learner instead of removing it, because a group may still need its replica
+            // there. The host is removed once no group uses it.
             boolean lingers =
                     !sameAddress && member == joiner.replaces() && local.rules().releasesVoters();
             if (sameAddress || lingers) {

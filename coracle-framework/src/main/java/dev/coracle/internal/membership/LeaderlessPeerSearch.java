@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Probes the configured and last known addresses of the other members while there is no leader, so that a cluster
- * recovers even if all members have changed their addresses. Also announces this member's address through the members
- * that respond, which reveals whether this member was removed while it was down.
+ * Searches for the other members while there is no leader, by probing their configured and last known addresses. This
+ * lets a cluster recover even if all members have changed their addresses. The search also sends this member's address
+ * to the members that respond, and their replies reveal whether this member was removed while it was down.
  */
 public final class LeaderlessPeerSearch {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);

@@ -81,8 +81,8 @@ public final class LearnerPromoter {
     }
 
     /**
-     * Returns a future that completes when the promotion has been applied locally, or when the leader reports that only
-     * other members are delaying it.
+     * Returns a future that completes when this member has applied its promotion to voter. The future also completes if
+     * this member has caught up, but the leader postpones the promotion because other members are lagging.
      */
     public CompletableFuture<VoidResult> promoted() {
         return promoted;

@@ -10,8 +10,8 @@ import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeV2;
 
 /**
- * Leaves a joint configuration. Needs no {@link MajorityCheck}: its entry commits only if a majority of the new voters
- * stores it.
+ * Leaves a joint configuration. This task needs no {@link MajorityCheck}, because its entry can be committed only if a
+ * majority of the new voters is available.
  */
 public record LeaveJointTask() implements VoidTask {
     @Override
