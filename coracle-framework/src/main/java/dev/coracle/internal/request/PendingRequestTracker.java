@@ -91,29 +91,19 @@ public final class PendingRequestTracker {
         return promise;
     }
 
-    /** Sends a task to the leader. The returned future fails if too many bytes are already pending. */
-    public <T extends @Nullable Object> CompletableFuture<T> send(LeaderTask<T> task, int bytes, Duration timeout) {
-        return send(origin.route(), task, bytes, timeout, RequestTraces.NONE);
-    }
-
     /**
      * Sends an application command or query to the leader over the given route, and traces it. The returned future
      * fails if too many bytes are already pending.
      */
     public <T extends @Nullable Object> CompletableFuture<T> send(
             LeaderRoute route, LeaderTask<T> task, int bytes, Duration timeout) {
-        return send(route, task, bytes, timeout, traces);
-    }
-
-    private <T extends @Nullable Object> CompletableFuture<T> send(
-            LeaderRoute route, LeaderTask<T> task, int bytes, Duration timeout, RequestTraces tracing) {
         long timeoutNanos = nanosOf(timeout);
         RequestPromise<T> promise = origin.newPromise();
         Request<T> pending = new Request<>(
                 promise,
                 REQUEST_OVERHEAD_BYTES + bytes,
                 task.isReadOnly() ? countFailedRead : countFailedCommand,
-                tracing.start(task.isReadOnly() ? RequestObserver.Kind.QUERY : RequestObserver.Kind.COMMAND));
+                traces.start(task.isReadOnly() ? RequestObserver.Kind.QUERY : RequestObserver.Kind.COMMAND));
         if (pending.tryAdmit()) {
             new RetryingRequest<>(route, task, route.nanoTime() + timeoutNanos, pending)
                     .tracedBy(pending)
