@@ -19,8 +19,8 @@ public sealed interface CatalogueCommand {
     Codec<CatalogueCommand> CODEC = new Coding();
 
     /**
-     * The codec for catalogue commands. Commands that release a5da3a54 does not know require the format level of
-     * placement, so they are never sent to hosts of that release.
+     * The codec for catalogue commands. Every command except {@link Declare} and {@link Forget} requires the format
+     * level that introduced replica placement, so that it is never sent to older hosts that cannot decode it.
      */
     final class Coding implements Codec.Plain<CatalogueCommand>, Codec.Leveled<CatalogueCommand> {
         private Coding() {}
@@ -109,8 +109,8 @@ public sealed interface CatalogueCommand {
     }
 
     /**
-     * Reports that the replicas with these keys have been permanently removed from their groups, which are groups that
-     * run on every voter.
+     * Reports that replicas have been permanently removed from their groups. The replicas are identified by their keys
+     * in the shared log. This command is used only for groups that have a replica on every voting host.
      */
     record Forget(List<Long> keys) implements CatalogueCommand {
         private static final int TAG = 2;
@@ -154,8 +154,8 @@ public sealed interface CatalogueCommand {
     }
 
     /**
-     * Changes the hosts on which groups run. A step takes effect only if it still matches its group and the current
-     * hosts.
+     * Changes the hosts on which groups run. Each step changes one group, and is ignored if that group or the hosts
+     * have changed since the step was planned.
      */
     record Rearrange(List<Step> steps) implements CatalogueCommand {
         private static final int TAG = 4;
@@ -190,8 +190,8 @@ public sealed interface CatalogueCommand {
         private static final int TAG = 5;
 
         /**
-         * Reports that a group has permanently removed the replica with this key or, if {@code removed} is false, that
-         * the move to that replica is complete.
+         * Reports a completed membership change of one group. If {@code removed} is true, the replica identified by
+         * {@code key} has been permanently removed. Otherwise a move to that replica has finished.
          */
         public record Report(String group, long key, boolean removed) {}
 
@@ -227,9 +227,10 @@ public sealed interface CatalogueCommand {
     /**
      * Atomically creates groups at run time.
      *
-     * @param layouts the layouts by group name; a group without a layout runs on every voter
-     * @param firstKey the catalogue's next replica key when the command was planned; prevents a delayed duplicate from
-     *     recreating a deleted group
+     * @param layouts the hosts of each group, by group name; a group without a layout gets a replica on every voting
+     *     host
+     * @param firstKey the next unused replica key at the time when the command was planned. The command is ignored if
+     *     that key has been used since, so that a delayed duplicate cannot recreate a deleted group.
      */
     record Create(Declare declare, Map<String, GroupLayout> layouts, long firstKey) implements CatalogueCommand {
         private static final int TAG = 7;
@@ -266,8 +267,8 @@ public sealed interface CatalogueCommand {
         /**
          * Reports that one host's replica of a deleted group has stopped.
          *
-         * @param voters the value of {@link PendingGroupDeletion#staying} for the replica's configuration, or 0 if the replica
-         *     never ran or its host was removed
+         * @param voters the number of voters in the replica's last configuration that were not being removed, or 0 if
+         *     the replica never ran or its host was removed
          */
         public record Stop(String group, long id, long host, int voters) {}
 
@@ -290,8 +291,8 @@ public sealed interface CatalogueCommand {
     }
 
     /**
-     * Reserves replica keys for the logs that a restore is about to write, provided that {@code firstKey} is still the
-     * next unused key.
+     * Reserves {@code count} replica keys, which identify replicas in a host's shared log, for the logs that a restore
+     * is about to write. The command takes effect only if {@code firstKey} is still the next unused key.
      */
     record Reserve(long firstKey, int count) implements CatalogueCommand {
         private static final int TAG = 10;
@@ -309,10 +310,11 @@ public sealed interface CatalogueCommand {
     }
 
     /**
-     * Atomically restores or recovers groups.
+     * Atomically starts groups from restored logs or from surviving replicas, as the last step of a restore or
+     * recovery.
      *
-     * @param declarations the declarations of the groups that do not exist yet
-     * @param applicationVersion the application version that the groups' logs require
+     * @param declarations the declarations of those groups that do not exist yet
+     * @param applicationVersion the minimum application version that the groups' logs require
      */
     record Found(List<GroupDeclaration> declarations, List<GroupRestorePlan> foundings, int applicationVersion)
             implements CatalogueCommand {

@@ -49,8 +49,8 @@ public record CatalogueState(
     private static final int FIRST_VERSION = 1;
 
     /**
-     * The encoding version that adds assignments and the paused flag. It is written only if they are used, because
-     * release a5da3a54 cannot read it.
+     * The encoding version that adds per-group replica placement and the flag that pauses replica moves. It is written
+     * only if these features are in use, because release a5da3a54 cannot read it.
      */
     private static final int WITH_ASSIGNMENTS = 2;
 
@@ -61,8 +61,8 @@ public record CatalogueState(
     private static final int VERSION = 3;
 
     /**
-     * Returns the catalogue of a single host whose groups have yet to be restored. The groups are marked as deleted, so
-     * that no declaration creates them empty.
+     * Returns the initial catalogue of a single host on which the named groups are about to be restored. The groups are
+     * recorded as deleted, so that the application's declarations do not create them empty in the meantime.
      */
     public static CatalogueState awaiting(long host, Collection<String> names) {
         return new CatalogueState(
@@ -166,8 +166,9 @@ public record CatalogueState(
     }
 
     /**
-     * Returns whether a declaration of this name still has to be logged, either to create its groups or to mark groups
-     * that were created at run time as declared.
+     * Returns whether the application's declaration of the named group or shard set still has to be written to the log.
+     * That is the case if its groups have not been created yet, or if they were created at run time and are not yet
+     * recorded as declared.
      */
     public boolean awaitsDeclaration(String name) {
         GroupRow first = first(name);

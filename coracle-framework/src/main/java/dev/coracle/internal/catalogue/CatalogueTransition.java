@@ -47,8 +47,8 @@ final class CatalogueTransition {
     }
 
     /**
-     * Creates the groups of the {@code missing} declarations, and marks the existing {@code adopted} groups as
-     * declared.
+     * Applies the application's group declarations. Creates the groups in {@code missing}, and records that the groups
+     * in {@code adopted}, which were created at run time, are now declared.
      */
     CatalogueState declare(
             List<GroupDeclaration> missing, long seed, Map<String, GroupLayout> layouts, List<GroupRow> adopted) {
@@ -72,7 +72,8 @@ final class CatalogueTransition {
     }
 
     /**
-     * Removes a name from the list of deleted declarations, and returns true if no builder has ever declared that name.
+     * Claims a name for a new group by removing it from the names of deleted groups that the application had declared.
+     * Returns true if the name was not among them.
      */
     private boolean takeName(GroupDeclaration declared) {
         boolean isNew = !deletions.declared().contains(declared.name());
@@ -144,7 +145,7 @@ final class CatalogueTransition {
     }
 
     CatalogueState found(Found command) {
-        // Add new groups without replicas first. Their foundings then add the replicas.
+        // Add the new groups without replicas first. Each group's restore plan adds its replica afterward.
         for (GroupDeclaration declared : command.declarations()) {
             boolean created = takeName(declared);
             setShards(declared.name(), declared.shards());
@@ -220,8 +221,8 @@ final class CatalogueTransition {
     }
 
     /**
-     * Returns a copy of a row with a replica on each wanted host. Replicas on other hosts are marked as leaving, and
-     * those with the forgotten keys are dropped.
+     * Returns a copy of a group's row with a replica on each of the {@code wanted} hosts. Replicas on other hosts are
+     * marked as leaving the group. Replicas whose keys are in {@code forgottenKeys} have already left, and are omitted.
      */
     private GroupRow placed(
             GroupRow row, List<Long> wanted, Set<Long> forgottenKeys, @Nullable ReplicaAssignment assignment) {

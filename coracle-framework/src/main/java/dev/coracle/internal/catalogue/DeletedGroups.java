@@ -15,8 +15,8 @@ import java.util.stream.Stream;
  * The catalogue's records of deleted groups. Neither collection is ever modified.
  *
  * @param pending the deletions that are not complete yet, by group name; these names cannot be reused
- * @param declared the names of deleted groups and shard sets that a builder had declared; a declaration does not
- *     recreate them
+ * @param declared the names of deleted groups and shard sets that the application had declared at startup. They are
+ *     remembered so that the declaration does not recreate them.
  */
 public record DeletedGroups(SortedMap<String, PendingGroupDeletion> pending, SortedSet<String> declared) {
     static final DeletedGroups NONE = new DeletedGroups(Collections.emptySortedMap(), Collections.emptySortedSet());

@@ -18,9 +18,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /**
- * The state machine of the hosts' root group, which records the groups and the locations of their replicas. It places
- * replicas itself only for groups that run on every voter, which follow the root group's configuration. The result of a
- * command is {@link #ACCEPTED}, or the reason why the command was refused.
+ * The state machine of the root group, which is the Raft group that manages a cluster of hosts. It records which groups
+ * exist and which hosts have their replicas. For groups that run on every voting host, it updates the replicas itself
+ * when the voters change. Other groups are placed by commands. The result of a command is {@link #ACCEPTED}, or the
+ * reason why the command was refused.
  */
 public final class GroupCatalogue implements StateMachine<CatalogueCommand, String> {
     public static final String ACCEPTED = "";
@@ -97,8 +98,9 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
     }
 
     /**
-     * Returns whether a step still matches its group's row, and places new replicas only on voters. A host that has
-     * lost its vote and its replicas therefore never gets another replica.
+     * Returns whether a planned placement change is still valid. The group's row must be unchanged, and new replicas
+     * must be placed only on hosts that vote in the root group. The second rule ensures that a host that is being
+     * removed never gets another replica.
      */
     private static boolean fits(Rearrange.Step step, CatalogueState state) {
         GroupRow row = step.expected();
@@ -141,7 +143,8 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
         } else if (refusal == null && before.hosts().isEmpty()) {
             refusal = "no voter has an id of at most " + ReplicaRow.MAX_HOST_ID + ", which a host needs to run groups";
         } else if (refusal == null && areOnVoters(layouts) && hasRoom(next)) {
-            // If the layouts no longer fit, nothing is created, and the host declares the missing groups again.
+            // If the planned placement is outdated, no group is created. The host then declares the missing groups
+            // again.
             publish(next);
         }
         return refusal == null ? ACCEPTED : refusal;
@@ -193,8 +196,8 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
     }
 
     /**
-     * Returns whether a restore or recovery still fits the current state. Each new group needs exactly one
-     * {@link GroupRestorePlan}, and every other founding must refer to an existing group.
+     * Returns whether a restore or recovery is still valid in the current state. Each new group must have exactly one
+     * {@link GroupRestorePlan}, and every other plan must refer to an existing group.
      */
     private boolean fits(Found command) {
         Set<String> added = new HashSet<>();

@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
  * ID, and its other replicas are dropped.
  *
  * @param replaced the cluster ID of the existing group with this name, or 0 if there is none
- * @param memberId the replica's member ID, whose upper 32 bits must exceed the group's count of added replicas
- * @param replicas the number of replicas that the group should get, or 0 for one on every voter
+ * @param memberId the replica's member ID. To make it unique, its upper 32 bits must exceed the number of replicas that
+ *     were ever added to the group.
+ * @param replicas the number of replicas that the group should get, or 0 for one on every voting host
  */
 public record GroupRestorePlan(
         String group, long replaced, long clusterId, long memberId, SeedReplica seed, int replicas) {

@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  * through a restore or recovery ({@link GroupRestorePlan}).
  *
  * @param id the group's ID, assigned from 1 in order of creation
- * @param firstMembers the initial voters in ascending order, which alone may write the group's bootstrap entries; empty
- *     if the group started from a snapshot
+ * @param firstMembers the initial voters in ascending order, or an empty list if the group started from a snapshot.
+ *     Only these members may write the group's bootstrap entries.
  * @param additions the number of replicas that have been added since the group was created
  * @param replicas the replicas, at most one per host, sorted by host ID
  * @param assignment the placement decisions, or null if the group has a replica on every voter of the root group
- * @param created whether the group was created at run time and no builder has ever declared its name
+ * @param created whether the group was created at run time and the application has never declared its name at startup
  * @param seed the replica from which the group was restored or recovered, or null if there is no such replica
  */
 public record GroupRow(
@@ -69,7 +69,10 @@ public record GroupRow(
                 .orElse(null);
     }
 
-    /** Returns the group's seed if the group was restored or recovered from the given replica, and null otherwise. */
+    /**
+     * Returns the restore information of the given replica if the group was restored or recovered from that replica,
+     * and null otherwise.
+     */
     public @Nullable SeedReplica seedOf(ReplicaRow replica) {
         return seed != null && seed.key() == replica.key() ? seed : null;
     }
@@ -115,9 +118,9 @@ public record GroupRow(
     }
 
     /**
-     * Returns the non-leaving members in order of preference for leadership. The order rotates with the group ID, so
-     * that first choices, and the second choices for any one host's groups, are spread evenly across the hosts. If the
-     * group has an assignment, the assigned leader comes first.
+     * Returns the members in order of preference for leadership, omitting those that are leaving the group. If the
+     * group has an assigned leader, that member comes first. The order otherwise depends on the group ID, so that
+     * leaders are spread evenly across the hosts, even after one host fails.
      */
     public List<Long> leaderOrder() {
         List<Long> remaining = new ArrayList<>(staying());

@@ -6,12 +6,13 @@ import dev.coracle.internal.bytes.ByteWriter;
 import java.util.List;
 
 /**
- * A deleted group whose remaining replicas may still form a majority. Their hosts might be partitioned from the root
- * group, and keep acknowledging commands.
+ * A deleted group whose replicas may not have stopped yet. The deletion is pending while the remaining replicas could
+ * form a majority, because hosts that are partitioned from the root group could keep acknowledging commands.
  *
  * @param row the group's last row in the catalogue
  * @param awaited the hosts that have neither stopped their replica nor been removed, in ascending order
- * @param voters the lowest number of non-leaving voters that a stopped replica has reported, or 0 if none has reported
+ * @param voters the lowest voter count that a stopped replica has reported, excluding voters that were being removed,
+ *     or 0 if no replica has reported
  */
 public record PendingGroupDeletion(GroupRow row, List<Long> awaited, int voters) {
     public PendingGroupDeletion {
@@ -44,8 +45,9 @@ public record PendingGroupDeletion(GroupRow row, List<Long> awaited, int voters)
     }
 
     /**
-     * Returns whether the replicas that may still be running are too few to commit, even if a leader with an outdated
-     * row has removed one more voter.
+     * Returns whether the deletion is complete, which means that the replicas that may still be running are too few to
+     * commit entries. The calculation allows for one more voter having been removed by a leader that has not learned of
+     * the deletion.
      */
     boolean isComplete() {
         return awaited.size() <= Math.max(0, (voters > 0 ? voters : staying(row.firstMembers())) - 1) / 2;

@@ -8,8 +8,8 @@ import dev.coracle.internal.bytes.ByteWriter;
  * The placement decisions for a group that runs on only some of the hosts.
  *
  * @param replicas the number of replicas that the application wants
- * @param minVoters a voter may leave only while at least this many others vote; less than {@code replicas} if there are
- *     too few hosts
+ * @param minVoters the minimum number of voters that must remain when a voter is removed. It is less than
+ *     {@code replicas} if there are too few hosts.
  * @param leader the ID of the host that should lead the group
  * @param target the ID of the host to which a replica is being moved, or 0 if no move is in progress
  */

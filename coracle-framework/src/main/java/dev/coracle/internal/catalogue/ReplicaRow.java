@@ -9,17 +9,21 @@ import java.util.regex.Pattern;
 /**
  * One replica that the catalogue has placed on a host.
  *
- * @param memberId the replica's member ID, whose lower 32 bits are the host ID and whose upper 32 bits count the
- *     replicas added to the group up to this one
- * @param key the key of the replica's data in the host's shared log; never reused, except that a recovered group keeps
- *     the survivor's key
- * @param leaving whether the group is to remove the replica; the host keeps running it until the catalogue drops it
+ * @param memberId the replica's member ID. Its lower 32 bits are the host ID, and its upper 32 bits are a sequence
+ *     number among the replicas that were added to the group after its creation.
+ * @param key the number that identifies the replica's data in the host's shared log. Keys are never reused, but a
+ *     replica from which a group is recovered keeps its key.
+ * @param leaving whether the replica is to be removed from the group. The host keeps running the replica until it
+ *     disappears from the catalogue.
  */
 public record ReplicaRow(long memberId, long key, boolean leaving) {
     /** The highest valid host ID. */
     public static final long MAX_HOST_ID = 0xffff_ffffL;
 
-    /** Matches the name that {@code MemberIds.nameOf} produces for a replica that was added after its group's creation. */
+    /**
+     * Matches "node" followed by the member ID of a replica that was added after its group's creation. Such IDs have at
+     * least ten digits.
+     */
     private static final Pattern MEMBER = Pattern.compile("\\bnode (\\d{10,18})\\b");
 
     /**

@@ -8,8 +8,8 @@ import dev.coracle.internal.bytes.ByteWriter;
  * Identifies the replica whose log a restored or recovered group starts from. That replica must never start without its
  * log.
  *
- * @param term for a recovery, the term in which the replica must first log that it is the only member; 0 if its log
- *     already says so
+ * @param term for a recovery, the term of the configuration entry that the replica must append at startup to make
+ *     itself the only member, or 0 if its log needs no such entry
  */
 public record SeedReplica(long key, long term) {
 

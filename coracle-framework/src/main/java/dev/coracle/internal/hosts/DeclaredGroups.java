@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A host's declarations, validated by creating one state machine for each. That state machine is reused for the first
- * start of its group.
+ * The groups and group types that the application has declared on a host. Each declaration is validated by creating one
+ * state machine, which is then reused when the group first starts.
  */
 final class DeclaredGroups implements KnownGroupTypes {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -43,7 +43,10 @@ final class DeclaredGroups implements KnownGroupTypes {
     private final Map<String, GroupTypeSettings<?, ?, ?>> types = new TreeMap<>();
     private final Map<String, GroupTraits> traits = new TreeMap<>();
 
-    /** Sample settings for each type, by type name, from which its codecs are checked. */
+    /**
+     * The settings of one sample replica per group type, by type name. They are used to check that the type's codecs
+     * can read the data directory.
+     */
     private final Map<String, MemberConfiguration<?, ?, ?>> samples = new TreeMap<>();
 
     private boolean hasEffects;

@@ -133,7 +133,7 @@ final class HostAssembler implements HostingHooks {
         parts().resources().lifecycle.fail(cause);
     }
 
-    /** Returns a copy of the world that uses the root group's threads. */
+    /** Returns a copy of the runtime environment that uses the root group's threads. */
     World rootWorld() {
         return new World(world.clock(), world.disk(), world.random(), pools.forGroup("root", true), world.networks());
     }
@@ -211,7 +211,7 @@ final class HostAssembler implements HostingHooks {
                 directory,
                 resources,
                 settings.startTimeoutNanos());
-        // Wait until the root group's log is replayed, since only that shows which hosts were lost.
+        // Wait until the root group's log has been replayed, because only then is it known which hosts were lost.
         var unused = following.thenRun(() -> resources.worker.execute(copies::watch));
         HostHealth health = new HostHealth(
                 root.node().id(),
@@ -286,8 +286,8 @@ final class HostAssembler implements HostingHooks {
     }
 
     /**
-     * Updates the replicas to a catalogue state. Stops the host instead if the state contradicts a declaration, since
-     * keys would be routed to the wrong shards.
+     * Starts and stops this host's replicas to match a catalogue state. If the state contradicts a group declaration of
+     * the application, the host is stopped instead, because keys could otherwise be routed to the wrong shards.
      */
     private void follow(CatalogueState state) {
         MemberLifecycle lifecycle = parts().resources().lifecycle;

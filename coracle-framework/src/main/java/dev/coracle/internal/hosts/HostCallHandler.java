@@ -79,8 +79,8 @@ final class HostCallHandler {
     private void locate(List<String> names, Responder responder) {
         List<GroupLocations.Location> found = find(names);
         RaftNode node = root.get();
-        // Skip the read only if all groups were found and declared. One created at run time may have been deleted and
-        // recreated.
+        // Respond without a linearizable read only if all groups were found and none was created at run time. Such a
+        // group may since have been deleted and recreated.
         if (node == null
                 || (found.size() == names.size()
                         && found.stream().noneMatch(each -> each.row().created()))) {
@@ -96,7 +96,8 @@ final class HostCallHandler {
     }
 
     private GroupLocations confirmed(List<String> names) {
-        // Check before looking up, since a group may be recorded between the two steps.
+        // Check for groups that are not yet in the catalogue before the lookup. In the other order, a group that is
+        // added between the two steps would be reported as nonexistent.
         boolean complete = names.stream().noneMatch(this::awaitsRecord);
         return new GroupLocations(find(names), complete);
     }

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Makes the local host the only source of a consistent backup that it takes itself. */
+/** Lets a host take a consistent backup of its own groups, by acting as the only host from which the backup reads. */
 record LocalBackupHost(PendingRequestTracker requests, long id, CatalogueEditor editor, ConsistentBackupSender cuts)
         implements ConsistentBackupHosts {
     @Override

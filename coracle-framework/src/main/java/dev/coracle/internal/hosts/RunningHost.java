@@ -112,7 +112,8 @@ public final class RunningHost {
             started = true;
             return host;
         } catch (StartException e) {
-            // Unwrap a contradiction with the catalogue, which the stopped root group has wrapped.
+            // If the start failed because a declaration contradicts the catalogue, throw that original exception
+            // instead of the root group's wrapper.
             throw e.getCause() instanceof StartException contradiction ? contradiction : e;
         } finally {
             if (host == null) {
@@ -123,7 +124,10 @@ public final class RunningHost {
         }
     }
 
-    /** Declares the groups, and waits for those startup steps that do not depend on hosts that may be down. */
+    /**
+     * Declares the application's groups, and waits for them to start. It does not wait for anything that depends on
+     * other hosts, because those may be down.
+     */
     private void startGroups(HostAssembler hosting, List<GroupDeclaration> declarations, long timeoutNanos)
             throws StartException, StorageException {
         CompletableFuture<String> declared = placement.declarers().declare(declarations);
@@ -186,7 +190,10 @@ public final class RunningHost {
         return promise;
     }
 
-    /** Writes a backup of this host's replicas that is consistent for the messages between their groups. */
+    /**
+     * Writes a backup of this host's replicas. The backup is consistent across groups: it contains no received message
+     * whose sending it lacks.
+     */
     public void backupAtOneMoment(CatalogueState catalogue, GroupSelection selection, OutputStream out)
             throws IOException, StorageException {
         new ConsistentBackup(

@@ -52,8 +52,9 @@ public final class ClusterProblems {
     }
 
     /**
-     * Reports the case in which the root group has no leader but some groups still serve, and returns whether it
-     * applies. Learners are ignored, since they keep naming the last leader.
+     * Reports a problem if the root group has no leader while some hosted groups still serve requests. Returns whether
+     * that is the case. The reports of learners are ignored, because learners keep naming the last leader after it is
+     * gone.
      */
     private boolean maybeReportOutageOfHosts() {
         int groups = reports.stream()

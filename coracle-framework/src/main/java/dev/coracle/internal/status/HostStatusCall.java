@@ -41,10 +41,10 @@ public final class HostStatusCall {
     public record Assigned(String name, int replicas, List<Long> hosts) {}
 
     /**
-     * The content of a response.
+     * The content of a host's status response.
      *
-     * @param assigned all groups that run on only some hosts, including those that run elsewhere, since none of their
-     *     replicas may be left to report them
+     * @param assigned all groups that run on only some of the hosts, even those without a replica on this host. Every
+     *     host lists them all, so that a group is still reported if all its replicas are lost.
      */
     public record Content(long id, List<Member> hosts, List<ReplicaReport> replicas, List<Assigned> assigned) {
         public static Content of(long id, List<Member> hosts, List<ReplicaReport> replicas, CatalogueState catalogue) {

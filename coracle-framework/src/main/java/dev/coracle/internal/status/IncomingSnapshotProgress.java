@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /** Tracks the progress and failures of the snapshots that a member receives. Thread-safe. */
 public final class IncomingSnapshotProgress {
     /**
-     * The number of attempts that fully count as progress. Later ones count only where they get further than all
-     * before.
+     * The number of attempts to receive a snapshot for which every received byte counts as progress. In later attempts,
+     * only the bytes beyond the furthest point reached so far count.
      */
     private static final int COUNTED_ATTEMPTS = 3;
 

@@ -38,7 +38,10 @@ public final class MemberStatusProvider {
     private final Supplier<HostedGroupsStatus> groups;
     private final BooleanSupplier lacksVote;
 
-    /** Supplies the reason why the member's effects keep it unready, or the empty string if they do not. */
+    /**
+     * Supplies the reason why the member is not ready because of its effects (outgoing events, messages and timers), or
+     * the empty string if there is no such reason.
+     */
     private final Supplier<String> effectsReason;
 
     private final Heap heap;
@@ -111,8 +114,8 @@ public final class MemberStatusProvider {
     }
 
     /**
-     * Returns why the member is not ready, or the empty string. A joiner is not ready until it votes, since its cluster
-     * may not survive the loss of another voter until then.
+     * Returns why the member is not ready, or the empty string if it is ready. A joining member is not ready until it
+     * is a voter, because until then its cluster may not survive the loss of another voter.
      */
     private String unreadyReason(NodeStatus status) {
         String reason = status.unreadyReason().isEmpty() ? effectsReason.get() : status.unreadyReason();

@@ -58,14 +58,16 @@ final class QuorumAnalysis {
     }
 
     /**
-     * Returns why this group should not block the restart of a member, or null if it may. A group is exempt if it is
-     * already unavailable, or too small to survive any restart.
+     * Returns the reason why this group is ignored when deciding whether a member can be restarted safely, or null if
+     * the group must be considered. A group is ignored if it is already unavailable, or if it is too small to survive
+     * any restart.
      *
      * @param intendedVoters the number of voters once all members that have joined are promoted
      */
     @Nullable
     String exemption(long id, int intendedVoters) {
-        // Do not treat an election or a state transfer as an outage: it ends on its own, and a stop would delay it.
+        // Do not treat an election or a snapshot transfer as an outage. Both finish on their own, and stopping a member
+        // would delay them.
         if (count(this::mayStore) < majority || count(voter -> mayStore(voter) && !hangs(voter)) == 0) {
             return name + " cannot commit anyway: " + troubles(0);
         }
@@ -81,7 +83,8 @@ final class QuorumAnalysis {
         if (!voters.contains(id) || !mayStore(id)) {
             return null;
         }
-        // Replicas with a hung state machine still store entries. Let one of them restart, since that is the remedy.
+        // A replica whose state machine hangs still stores entries, so count such replicas when deciding whether one of
+        // them may restart. Restarting is the only way to fix them.
         boolean enough = hangs(id)
                 ? count(voter -> voter != id && (keepsUp(voter) || (mayStore(voter) && hangs(voter)))) >= majority
                 : count(voter -> voter != id && keepsUp(voter)) >= majority;
@@ -100,7 +103,8 @@ final class QuorumAnalysis {
     }
 
     /**
-     * Returns what a group with an {@link #exemption} would permanently lose with a member's files, or null if nothing.
+     * Describes the data that this group would lose permanently if the given member's files were lost, or returns null
+     * if it would lose none. Used for groups that cannot block a restart; see {@link #exemption}.
      */
     @Nullable
     String lossRefusal(long id) {
@@ -130,8 +134,8 @@ final class QuorumAnalysis {
     }
 
     /**
-     * Returns whether a voter may be storing entries, or is about to. One that did not respond may merely be
-     * unreachable from here.
+     * Returns whether a voter may be storing log entries, or is about to. A voter that sent no report is assumed to
+     * store entries unless the leader cannot reach it either.
      */
     private boolean mayStore(long id) {
         ReplicaReport replica = replicas.get(id);
@@ -156,7 +160,9 @@ final class QuorumAnalysis {
         return trouble(id) == null;
     }
 
-    /** Returns why a voter cannot be relied on, as a predicate such as "has a full disk", or null if it can. */
+    /**
+     * Returns a phrase that says why a voter is unreliable, such as "has a full disk", or null if the voter is healthy.
+     */
     private @Nullable String trouble(long id) {
         ReplicaReport replica = replicas.get(id);
         if (replica == null) {

@@ -39,7 +39,8 @@ public record ReplicaReport(
                 member.vitals().toleratedFailures(),
                 Optional.empty(),
                 member.warnings(),
-                // Ignore unreadiness that is due to a host's groups. Those are judged individually, and may be exempt.
+                // If a host is unready only because of one of its groups, treat its root group member as ready. Each
+                // group is evaluated separately.
                 WarningClassifier.waitsForReplica(member.unreadyReason()) ? "" : member.unreadyReason());
         return new ReplicaReport(status, voters, member.vitals().silentPeers(), member.commit(), member.lastIndex());
     }

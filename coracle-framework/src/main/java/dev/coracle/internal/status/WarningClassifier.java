@@ -37,8 +37,8 @@ public final class WarningClassifier {
     }
 
     /**
-     * Rewords a replica's warning for its host's status, so that status pages do not conclude that the whole host
-     * hangs.
+     * Rewords a replica's warning for inclusion in its host's status. Status pages search for the original wording, and
+     * would conclude from it that the whole host hangs.
      */
     public static String ofReplica(String text) {
         return text.replace(Phrase.HANGS.words(), " hangs; ");

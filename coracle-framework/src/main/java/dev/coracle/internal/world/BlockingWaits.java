@@ -19,7 +19,10 @@ public final class BlockingWaits {
                 StartException.Kind.REFUSED, "the node stopped while it started: " + reason.text(), reason.cause());
     }
 
-    /** Waits for a step that runs on the member's worker, which drops its tasks when the member stops. */
+    /**
+     * Waits for a startup step, or for the member to stop. Waiting for both is necessary because a stopping member
+     * drops its pending tasks, so the step might never complete.
+     */
     public static void duringStart(
             World.Threads threads, CompletableFuture<?> step, CompletableFuture<StopReason> stopped)
             throws StartException {

@@ -17,9 +17,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The daemon threads that run the callbacks of futures in production. A small fork-join pool does the work, since it
- * needs few wake-ups. While callbacks block all its threads, spare threads take over, so slow callbacks delay others by
- * only about {@link #CHECK_NANOS}. All of them end when they are idle, so that the class loader can be collected.
+ * The daemon threads that run the callbacks of futures in production. Callbacks normally run on a small fork-join pool,
+ * which needs few thread wake-ups. If blocking callbacks occupy all its threads, spare threads take over after about
+ * {@link #CHECK_NANOS}. All threads end when they are idle, so that the class loader can be collected.
  */
 final class CallbackPool implements Executor {
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -30,8 +30,9 @@ final class CallbackPool implements Executor {
     private final Executor spare;
 
     /**
-     * The tasks that a check has drained from the pool. Each stays here until it is resubmitted, in case memory runs
-     * out. Used only on the watcher thread.
+     * The tasks that were taken out of the pool's queues during a check for blocked threads. Each task stays in this
+     * list until it has been resubmitted, so that it is not lost if memory runs out. Used only on the thread that runs
+     * the checks.
      */
     private final ArrayList<@Nullable ForkJoinTask<?>> waiting = new ArrayList<>();
 
@@ -109,7 +110,7 @@ final class CallbackPool implements Executor {
             try {
                 watcher.schedule(this::check, CHECK_NANOS);
             } catch (OutOfMemoryError noMemory) {
-                // The next task tries again.
+                // The check could not be scheduled. Submitting the next task will try again.
                 checkScheduled.set(false);
             }
         }
@@ -143,8 +144,8 @@ final class CallbackPool implements Executor {
     }
 
     /**
-     * Clears {@link #blocked} if it runs on a pool thread, and not on a spare thread to which a later check has moved
-     * it.
+     * A probe task that clears {@link #blocked} when a pool thread runs it, which shows that the pool is free again. It
+     * does nothing on a spare thread.
      */
     private void probe() {
         if (ForkJoinTask.inForkJoinPool()) {

@@ -22,13 +22,14 @@ import org.jspecify.annotations.Nullable;
 /** Connects members and clients through the gRPC transport. */
 public final class GrpcNetworks implements World.Networks {
     /**
-     * The limit on a store's open calls. Each of its 28,672 slots for waiters and watches is an open call, and other
-     * calls need room too.
+     * The maximum number of concurrent RPC calls of a store's member. It allows for 28,672 waiting long polls of lock
+     * waiters and watches, plus other calls.
      */
     private static final int STORE_CALLS = 40_000;
 
     /**
-     * The limit on a host's open calls. One group may use up to three quarters of them, and that group may be a store.
+     * The maximum number of concurrent RPC calls of a host. One group may use only three quarters of them, so the limit
+     * is chosen to give a hosted store as many calls as a standalone store.
      */
     private static final int HOST_CALLS = STORE_CALLS * 4 / 3;
 
@@ -37,7 +38,8 @@ public final class GrpcNetworks implements World.Networks {
     private static int maxCalls(String clusterKind) {
         return switch (clusterKind) {
             case ClusterKinds.STORE -> STORE_CALLS;
-            // No limit here: a host client limits each group's calls itself, and a flood must not make its pings fail.
+            // Clients of hosts get no transport-wide limit, because they limit the calls of each group themselves. A
+            // shared limit would let a flood of calls make their pings fail.
             case ClusterKinds.HOST -> Integer.MAX_VALUE;
             default -> GrpcTransportConfig.DEFAULT_MAX_CALLS;
         };
@@ -72,8 +74,8 @@ public final class GrpcNetworks implements World.Networks {
                 .callHandler(binding.callHandler());
         // With few processors, a second thread only adds wake-ups.
         int threads = Runtime.getRuntime().availableProcessors() > 2 ? 2 : 1;
-        // Use a fixed pool: clients of earlier versions make thousands of concurrent gRPC calls when their frame
-        // connection is lost.
+        // Use a fixed number of threads, because older clients fall back to thousands of concurrent gRPC calls when
+        // they lose their streaming connection.
         config.grpcThreads(binding.dialect() == Dialect.NATIVE ? threads : 0);
         if (host) {
             // Limit the queue by heap size, since hundreds of groups can together fill it for a host that has stopped
@@ -89,7 +91,8 @@ public final class GrpcNetworks implements World.Networks {
         }
         GrpcTransport transport = GrpcTransport.bind(config.build());
         if (host) {
-            // Completing inline is safe, because each group runs its codecs on its own queue.
+            // Completing responses on the transport's thread is safe, because each group decodes them on its own
+            // worker.
             transport.client().completeBundlesInline();
         }
         return new GrpcNetwork(transport, binding.clusterId(), host);

@@ -108,8 +108,8 @@ final class RealPools implements World.Pools {
         @Override
         public void runToEnd(String name, Runnable task) {
             if (reserved) {
-                // Use a dedicated thread: the root group's stop waits for the others, and keeps the process alive until
-                // the log is closed.
+                // The root group stops on a dedicated thread, because it waits for all other groups to stop, and must
+                // keep the process alive until the log is closed.
                 unshared.runToEnd(name, task);
                 return;
             }
@@ -126,7 +126,7 @@ final class RealPools implements World.Pools {
                 timer.repeat(() -> unshared.runToEnd(name, once), STOP_PATIENCE_NANOS);
                 pools.execute(Kind.SLOW, once);
             } catch (OutOfMemoryError e) {
-                // The caller runs the task itself.
+                // The task could not be started. Rethrow, so that the caller runs it on its own thread.
                 timer.close();
                 throw e;
             }

@@ -166,7 +166,7 @@ public final class RealThreads implements World.Threads {
         try {
             future.get();
         } catch (ExecutionException | CancellationException e) {
-            // The caller inspects the outcome.
+            // Ignore the failure here, because the caller reads the outcome from the future.
         }
     }
 }

@@ -22,9 +22,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Drains the pending effects of groups before they are deleted. The groups first refuse only commands, so that due
- * timers still fire and shards still receive each other's messages. Then they refuse everything, and the deletion drops
- * whatever remains. An instance is used once, on the root group's worker.
+ * Lets groups deliver their pending effects (outgoing events, messages and timers) before the groups are deleted. In
+ * the first phase, the groups refuse commands, but due timers still fire and shards still receive each other's
+ * messages. In the second phase, the groups refuse all input. The deletion drops any effects that remain. An instance
+ * is used once, on the root group's worker.
  */
 final class EffectDrain {
     private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -46,16 +47,17 @@ final class EffectDrain {
     private final Map<String, String> problems = new TreeMap<>();
 
     /**
-     * The groups whose leaders refuse to close them, as leaders at format level 7 do. These groups are only monitored.
+     * The groups that cannot be told to refuse new input, because their leaders run an older version (format level 7).
+     * Their pending effects are only monitored.
      */
     private final Set<String> notClosed = new HashSet<>();
 
-    /** Whether a closed group has delivered some of a backlog that is not yet empty. */
+    /** Whether a group that refuses new input has delivered part of a backlog, and still has more of it to deliver. */
     private boolean flows;
 
     /**
-     * The topics and recipients that have accepted a batch from any of the groups. Shards may be waiting for each
-     * other's batches.
+     * The topics and message recipients that have accepted a batch from any of the groups, and are therefore known to
+     * work. The set is shared by all shards, because one shard may be waiting while another shard's batch is delivered.
      */
     private final Set<Target> working = new HashSet<>();
 
@@ -67,8 +69,9 @@ final class EffectDrain {
     }
 
     /**
-     * Drains the effects for up to half of the remaining time, and then runs {@code next}. Fails instead if effects are
-     * still being delivered, so that the caller can retry without losing any.
+     * Waits for the groups to deliver their pending effects, for up to half of the time until the deadline, and then
+     * runs {@code next}. If delivery is still making progress at that point, fails the reply instead, so that the
+     * caller can retry without losing effects.
      */
     void run(Reply<?> reply, Runnable next) {
         long nowNanos = editor.timing().nanoTime();
@@ -96,8 +99,8 @@ final class EffectDrain {
     }
 
     /**
-     * Waits until the effects have drained and all refused messages have been returned. A returned message is a command
-     * on its sender, and may have further effects.
+     * Waits until the groups have delivered their effects, and all messages that recipients refused have been returned
+     * to their senders. Returned messages must be awaited because handling one may produce further effects.
      */
     private void awaitEffectsAndReturns(long endNanos, long pauseNanos, Runnable next) {
         poll(
@@ -187,8 +190,8 @@ final class EffectDrain {
     }
 
     /**
-     * Returns whether effects are still being delivered. A receiver that has completed no batch does not count: it may
-     * be hanging, which must not prevent a deletion.
+     * Returns whether effects are still being delivered to a working receiver. A receiver that has not accepted any
+     * batch is ignored, because it may be hanging and must not prevent the deletion.
      */
     private boolean areLeaving() {
         return statuses.entrySet().stream()
@@ -240,7 +243,7 @@ final class EffectDrain {
         }
     }
 
-    /** Reopens the groups after the deletion was refused. */
+    /** Lets the groups accept commands and messages again, after their deletion was refused. */
     void undo(Runnable next) {
         EffectAdminTask open = EffectAdminTask.of(EffectAdminTask.Action.OPEN, "", 0);
         leaders.sendAll(

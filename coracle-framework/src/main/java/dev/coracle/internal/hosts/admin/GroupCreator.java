@@ -29,15 +29,15 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates groups at run time. Requests that arrive during one round are batched into the next, with one survey of the
- * hosts and one log entry.
+ * Creates groups at run time. Requests that arrive while a creation is in progress are combined into one batch, which
+ * queries the hosts once and needs one log entry.
  */
 public final class GroupCreator {
     private static final int MAX_WAITING = 2 * CatalogueState.MAX_GROUPS;
 
     /**
-     * A request to create a group. At {@code patienceNanos} it stops waiting for the name to become free, which leaves
-     * time to report the reason.
+     * A request to create a group. If the name still belongs to a deleted group, the request waits only until the time
+     * {@code patienceNanos}. That is before the deadline, so that the caller receives the reason instead of a timeout.
      */
     private record Request(GroupDeclaration group, long patienceNanos, long deadlineNanos, Reply<VoidResult> reply) {
         /**
@@ -59,7 +59,7 @@ public final class GroupCreator {
     private final RandomGenerator random;
     private final AtomicInteger open = new AtomicInteger();
 
-    /** The requests for the next round. Used only on the root group's worker, like {@link #busy}. */
+    /** The requests for the next batch. Used only on the root group's worker, like {@link #busy}. */
     private final List<Request> waiting = new ArrayList<>();
 
     private boolean busy;
@@ -192,12 +192,12 @@ public final class GroupCreator {
     }
 
     private final class Round {
-        /** The requests of this round that have not been refused. */
+        /** The requests of this batch that have not been refused. */
         final List<Request> requests;
 
         /**
-         * The first replica key of the last proposed command. That command may still take effect as long as the
-         * catalogue has assigned no further key.
+         * The catalogue's next unused replica key at the time when the last create command was proposed. As long as
+         * that key is still unused, the command may yet take effect.
          */
         private long proposedKey;
 

@@ -73,7 +73,10 @@ public final class GroupDeleter {
             patienceNanos = deadlineNanos - (deadlineNanos - editor.timing().nanoTime()) / 10;
         }
 
-        /** Checks that the deletion is allowed, and only then closes the groups and drains their effects. */
+        /**
+         * Checks that the deletion is allowed. If it is, makes the groups refuse new commands, and waits for them to
+         * deliver their pending events, messages and timers.
+         */
         void checkAndDrain() {
             editor.change(
                     deadlineNanos,
@@ -112,8 +115,9 @@ public final class GroupDeleter {
         }
 
         /**
-         * Fails with an unknown outcome, and lists the effects that would be dropped. A retry may find the group gone,
-         * so this is the last chance to report them.
+         * Fails the deletion with an unknown outcome, and lists the undelivered events, messages and timers in the
+         * error message. They are listed now because a retry may find the group already gone, and could no longer
+         * report them.
          */
         private void failInDoubt(Failure.Kind kind, String text) {
             List<String> losses = drain.report(true).lines();

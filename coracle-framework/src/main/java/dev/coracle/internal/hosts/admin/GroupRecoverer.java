@@ -39,7 +39,10 @@ import org.slf4j.LoggerFactory;
 public final class GroupRecoverer {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    /** A safety margin that exceeds the number of terms that a survivor can start between its response and its stop. */
+    /**
+     * The number of terms by which a recovered group jumps ahead. It exceeds the number of elections that a surviving
+     * replica can start between reporting its term and being stopped.
+     */
     private static final long TERM_MARGIN = 1000;
 
     private final long host;
@@ -87,7 +90,7 @@ public final class GroupRecoverer {
         private final String group;
         private final boolean dryRun;
 
-        /** The replica facts by host ID, for the hosts that have responded. */
+        /** The state of each host's replica of the group, by host ID, for the hosts that have responded. */
         private final Map<Long, ReplicaRecoveryInfo> facts = new ConcurrentSkipListMap<>();
 
         /** The recovery plan, or null until it is made. */
@@ -122,7 +125,8 @@ public final class GroupRecoverer {
             if (plan != null && row.clusterId() == clusterId) {
                 return null;
             }
-            // Ignore hosts with a stale catalogue, whose facts describe another replica.
+            // Ignore reports with a different cluster ID. Those hosts have a stale catalogue, and describe a replica of
+            // an earlier incarnation of the group.
             facts.values().removeIf(told -> told.clusterId() != row.clusterId());
             facts.keySet().retainAll(row.hosts());
             List<Long> lost = row.hosts().stream()
@@ -195,8 +199,9 @@ public final class GroupRecoverer {
         }
 
         /**
-         * Returns whether no surviving replica can reach a majority. That happens if most of the old voters are lost in
-         * the middle of a move, however many new ones run.
+         * Returns whether no surviving replica can reach a majority of the voters in its own configuration. This can
+         * happen during a replica move: if most of the old voters are lost, the new replicas cannot help, however many
+         * of them are running.
          */
         private boolean allLackMajority(GroupRow row, List<Long> lost) {
             List<Long> sound = row.replicas().stream()

@@ -12,13 +12,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a {@link MessageGapSearch} on request. After a restore or a recovery, the root group's leader also runs it
- * automatically until no gap is left.
+ * Looks for gaps in the messages between groups, which arise when a sender or recipient is restored to an earlier
+ * state. It runs a {@link MessageGapSearch} on request. After a restore or a recovery, the root group's leader also
+ * searches automatically until no gap is left.
  */
 public final class MessageGapMonitor {
     /**
-     * The number of searches that must find nothing. The second one covers messages that were in flight during the
-     * first.
+     * The number of searches that must find no message gap before automatic searching stops. The second search covers
+     * messages that were in flight during the first.
      */
     private static final int CLEAN_SEARCHES = 2;
 
@@ -53,7 +54,10 @@ public final class MessageGapMonitor {
         this.allRestored = allRestored;
     }
 
-    /** Searches for message gaps between all groups, and accepts them if {@code accepts} is true. Thread-safe. */
+    /**
+     * Searches for gaps in the messages between all groups. If {@code accepts} is true, the gaps that are found are
+     * accepted, so that delivery continues past them. Thread-safe.
+     */
     public void find(boolean accepts, long deadlineNanos, Reply<GapReport> reply) {
         Reply<GapReport> bounded = editor.bounded(deadlineNanos, reply);
         long endNanos = deadlineNanos - (deadlineNanos - editor.timing().nanoTime()) / 10;
@@ -63,10 +67,10 @@ public final class MessageGapMonitor {
     }
 
     /**
-     * Creates a search over the given catalogue state.
+     * Creates a search for message gaps between the groups of the given catalogue state.
      *
-     * @param ofAll whether to also compare groups that were not restored, between which changed application code can
-     *     leave a gap
+     * @param ofAll whether to also check groups that were not restored. A change to the application's code can cause a
+     *     gap between such groups too.
      */
     private MessageGapSearch search(CatalogueState state, boolean ofAll) {
         boolean sends = hasEffects.getAsBoolean();
@@ -74,7 +78,8 @@ public final class MessageGapMonitor {
     }
 
     /**
-     * Schedules searches if a group was newly restored. Called on the root group's worker with each catalogue state.
+     * Schedules searches for message gaps if a group has just been restored. Called on the root group's worker with
+     * each catalogue state.
      */
     public void onState(CatalogueState state) {
         CatalogueState before = Objects.requireNonNullElse(followed, CatalogueState.EMPTY);
@@ -98,8 +103,8 @@ public final class MessageGapMonitor {
     }
 
     /**
-     * Searches if this host leads the root group. The search repeats while a gap exists, because a new leader of the
-     * sender does not know about the gap.
+     * Searches for message gaps if this host leads the root group. The search is repeated while a gap exists, because
+     * only the sending group's leader remembers the gap, and a new leader must be told again.
      */
     private void searchIfLeading(long own) {
         if (own != generation) {

@@ -25,10 +25,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Finds gaps in the messages between groups, by asking every group for its delivery positions. A restored sender cannot
- * do that itself, because it may have forgotten a recipient. The responses are from different moments, so each sender
- * then verifies the suspected recipients, and reports the confirmed gaps from then on. An instance is used once, on the
- * root group's worker.
+ * Finds gaps in the messages between groups, by asking every group how many messages it has sent and received. A
+ * restored sender cannot find its gaps alone, because it may have forgotten a recipient. The responses are from
+ * different moments, so they only yield suspected gaps. Each sender then checks its suspected recipients, and lists the
+ * confirmed gaps in its status. An instance is used once, on the root group's worker.
  */
 final class MessageGapSearch {
     private final GroupLeaderTaskSender leaders;
@@ -113,7 +113,8 @@ final class MessageGapSearch {
     }
 
     /**
-     * Returns the requests that accept the gaps found. Only the gaps that are accepted successfully stay in the report.
+     * Returns the requests that tell each sender to accept a message gap and continue delivery. The list of gaps is
+     * cleared, and each gap is added again when its request succeeds.
      */
     private List<GroupLeaderTaskSender.Request<EffectsStatus>> acceptances() {
         List<Gap> found = List.copyOf(gaps);

@@ -17,9 +17,9 @@ import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces this host's stopped replica with a fresh copy. The group first removes the replica, which proves that the
- * other replicas have all committed entries. The catalogue then forgets it like any removed member, and the group gets
- * a new replica.
+ * Replaces this host's stopped replica of a group with a fresh copy. The group first removes the replica from its
+ * members. Committing that removal proves that the other replicas have all committed entries. The replica is then
+ * removed from the catalogue, and the group gets a new replica.
  */
 public final class ReplicaRepair {
     private final long host;

@@ -86,8 +86,8 @@ public final class RestorePlanner {
                 long host = planner.placeNow(group, declared.traits().type(), replicas)
                         .assignment()
                         .leader();
-                // The key makes a new member ID: it exceeds every group's count of additions, since each addition took
-                // a key.
+                // The new replica key also serves as the upper half of the member ID. That ID is unused, because every
+                // replica that was ever added to a group consumed a key.
                 long key = state.nextKey() + foundings.size();
                 foundings.put(
                         group,
@@ -127,8 +127,8 @@ public final class RestorePlanner {
     }
 
     /**
-     * Checks that the group's unreachable replicas, which cannot learn that they are replaced, are too few to keep the
-     * old group running.
+     * Checks that a group's unreachable replicas cannot form a majority. They would not learn that the restore has
+     * replaced them, and could otherwise keep the old group running.
      */
     private static void requireReachable(GroupRow row, HostProfileSurvey answers) {
         List<Long> silent =

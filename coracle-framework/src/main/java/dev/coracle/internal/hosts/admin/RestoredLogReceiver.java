@@ -36,14 +36,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the logs that a client sends to this host during a restore, under replica keys that the catalogue has
- * reserved. No replica uses a log until the catalogue lists it. An unlisted log is dropped at the next start, or if the
- * client stops renewing it.
+ * Writes the logs that a client sends to this host during a restore. Each log is stored under a replica key that was
+ * reserved in the catalogue, and is not used until the catalogue lists a replica with that key. A log that is never
+ * listed is deleted when the host restarts, or when the client stops sending keep-alive requests.
  */
 public final class RestoredLogReceiver {
     private static final long LEASE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-    /** How long a chunk waits for the log's housekeeping to free space. */
+    /** How long a received chunk of a restored log may wait for the shared log to free space. */
     private static final long ROOM_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /** A restored log that is being written, or is waiting to be listed in the catalogue. */

@@ -25,8 +25,8 @@ public final class SurvivingReplicaVerifier {
     private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /**
-     * The reason to delay a recovery while entries are unwritten. The recovery would keep those entries, but report
-     * them as lost.
+     * The message that refuses a recovery while a replica has entries that are not yet on disk. A recovery at that time
+     * would keep those entries, but wrongly report them as lost.
      */
     private static final String STILL_WRITING =
             "has entries that its disk has not written yet. Repeat the request in a while";
@@ -55,8 +55,8 @@ public final class SurvivingReplicaVerifier {
     }
 
     /**
-     * Verifies this host's replica of a group, and returns its facts within {@code waitNanos}. An unfinished
-     * verification continues, for use by the next request.
+     * Verifies the files of this host's replica of a group, and returns the replica's state within {@code waitNanos}.
+     * If the verification takes longer, it continues in the background, and the next request uses its result.
      */
     public CompletableFuture<ReplicaRecoveryInfo> factsOf(String group, long waitNanos) {
         ReplicaSlot slot = replicas.slot(group);
@@ -79,7 +79,7 @@ public final class SurvivingReplicaVerifier {
                                                     + ". Nothing was changed. Mend the files of a replica, or restart this one, so that it counts as lost"))
                             .orElse(isWriting ? facts.withDoubt(STILL_WRITING) : facts))
                     && damage.isPresent()) {
-                // Do not cache the damage, since the operator may now repair the files.
+                // Do not cache a result that reports damage, since the operator may now repair the files.
                 checks.remove(group, check);
             }
         });

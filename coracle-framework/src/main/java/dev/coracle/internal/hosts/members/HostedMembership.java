@@ -65,8 +65,9 @@ public final class HostedMembership implements MembershipProtocol {
     }
 
     /**
-     * Configures the Raft node. An initial member bootstraps the group if its log is empty. A replica that was placed
-     * later has a different ID, even on the same host, and waits for the leader's log.
+     * Configures the Raft node. An initial member of the group bootstraps it if the log is empty. A replica that was
+     * added later never bootstraps, and waits for the leader's log. Such a replica always has a new member ID, even on
+     * the host of an initial member.
      */
     @Override
     public void configure(NodeConfig.Builder config) {
@@ -114,7 +115,10 @@ public final class HostedMembership implements MembershipProtocol {
         worker.execute(this::check);
     }
 
-    /** Takes the group's current row. Called on the root group's worker with each catalogue state. */
+    /**
+     * Receives the group's current row of the catalogue, and checks the membership if the row has changed. Called on
+     * the root group's worker with each catalogue state.
+     */
     public void onRow(GroupRow current) {
         if (!current.equals(row)) {
             row = current;

@@ -32,8 +32,8 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
     }
 
     /**
-     * Refuses everything except the promotion of a member that the catalogue wants to keep. A demotion that precedes a
-     * removal must not be undone.
+     * Refuses to add members, and allows a promotion only if the catalogue says that the member is to stay. This keeps
+     * a voter that was demoted for removal from being promoted again.
      */
     @Override
     public @Nullable String additionRefusal(long id, String address, Membership members) {
@@ -50,17 +50,20 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
     }
 
     /**
-     * Returns whether a row lists all voters. Otherwise it is stale, and may still want the replica that a missing
-     * voter has replaced.
+     * Returns whether a group's catalogue row lists all of the group's current voters. If not, the row is stale, and
+     * may still list a replica that has since been replaced.
      */
     private static boolean listsAll(GroupRow row, List<Long> voters) {
         return row.replicas().stream().map(ReplicaRow::memberId).toList().containsAll(voters);
     }
 
     /**
-     * Returns the voter to demote together with a promotion, or 0. That is the source of a move, since a group in which
-     * both source and target vote would not survive the loss of their zone. Among several leaving voters, the one most
-     * likely to be lost is chosen. A group with fewer than three voters survives no loss anyway, and demotes none.
+     * Returns the voter to demote in the same configuration change as a promotion, or 0 if there is none. During a
+     * replica move, the source is demoted when the target is promoted. If both voted, the group might not survive the
+     * loss of their zone.
+     *
+     * <p>If several voters are leaving, the one most likely to fail is chosen. No voter is demoted in a group with
+     * fewer than three voters, which survives no failure anyway.
      */
     @Override
     public long yieldingVoter(LeaderTaskContext local, ConfState current) {

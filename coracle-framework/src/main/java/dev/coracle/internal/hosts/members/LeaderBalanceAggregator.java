@@ -52,8 +52,8 @@ public final class LeaderBalanceAggregator {
     }
 
     /**
-     * Asks another host to balance the assigned groups that it leads. An unreachable host is not an error, since it
-     * leads none.
+     * Asks another host to balance the leadership of the groups that it leads, among those that run on only some hosts.
+     * An unreachable host is not treated as an error, since it cannot be leading any group.
      */
     public void ask(GroupContext root, long host, long leftNanos) {
         String address = Objects.requireNonNullElse(root.contacts().addressOf(host), "");

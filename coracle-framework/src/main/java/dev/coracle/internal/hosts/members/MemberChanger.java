@@ -40,8 +40,8 @@ final class MemberChanger {
     private boolean busy;
 
     /**
-     * The number of consecutive failures. It also selects which removal to try, since one may be possible only after
-     * another.
+     * The number of consecutive failed membership changes. If several members are to be removed, this count also
+     * selects which one to try next, because one removal may be possible only after another.
      */
     private int failures;
 
@@ -92,8 +92,8 @@ final class MemberChanger {
     }
 
     /**
-     * Makes one membership change. Plans again first, since only now has the leader certainly applied the changes of
-     * earlier leaders.
+     * Makes one membership change. The plan is computed again first, because only at this point is the leader certain
+     * to have applied the changes of earlier leaders.
      */
     private void change(
             LeaderTaskContext local, Membership members, int turn, long deadlineNanos, Reply<VoidResult> reply) {
@@ -124,8 +124,8 @@ final class MemberChanger {
     }
 
     /**
-     * Runs {@code next} once the target of a move has shown that it keeps up. The target may have failed since its
-     * promotion, while the source is still healthy.
+     * Runs {@code next} once the target replica of a move has shown that it keeps up with the log. This avoids removing
+     * a healthy source replica if the target has failed since its promotion.
      */
     private void afterProof(
             LeaderTaskContext local,

@@ -12,8 +12,8 @@ import java.util.List;
  * The membership changes that a group's leader must make to match the group's catalogue row. The row may be stale, so
  * members that it does not list are left alone.
  *
- * @param additions the listed member IDs that the group has never had. Leaving ones are included, because only a
- *     recorded removal stops a leader with an older row from adding a member that the catalogue has forgotten.
+ * @param additions the listed member IDs that the group has never had. Replicas that are already leaving are added too,
+ *     and then removed. The recorded removal keeps a leader with an older row from adding them later.
  * @param removals the leaving members that can be removed now
  * @param removedKeys the keys of the listed replicas that the group has already removed
  * @param hasArrived whether the target of a move is a voter, and no replica remains to be removed
@@ -29,7 +29,8 @@ record MembershipChangePlan(List<Long> additions, List<Long> removals, List<Long
         List<Long> additions = new ArrayList<>();
         List<Long> removals = new ArrayList<>();
         List<Long> removedKeys = new ArrayList<>();
-        // Remove a voter only when its successors vote, so that the log is never on fewer disks than required.
+        // Remove a voter only after its replacements have become voters, so that the log is never on fewer disks than
+        // required.
         boolean allVote = configuration.voters().containsAll(row.staying());
         ReplicaAssignment assignment = row.assignment();
         boolean successorsVote = allVote && (assignment == null || row.staying().size() >= assignment.minVoters());

@@ -18,13 +18,22 @@ import java.util.List;
  * leader that is elected or chosen afterward is left alone. Runs on the replica's worker.
  */
 final class PreferredLeaderClaim {
-    /** The delay before a claim, in election timeouts, so that a host in a crash loop never becomes a leader. */
+    /**
+     * How long the preferred replica waits before it requests the leadership, in election timeouts. The delay keeps a
+     * host in a crash loop from becoming a leader.
+     */
     private static final int SETTLE_TIMEOUTS = 2;
 
-    /** How many times the delay doubles for a replica whose claims keep failing. */
+    /**
+     * The maximum number of times that the retry delay doubles while this replica's requests for the leadership keep
+     * failing.
+     */
     private static final int MAX_DOUBLINGS = 4;
 
-    /** The maximum number of declined transfers. Each attempt interrupts the group's commands. */
+    /**
+     * The maximum number of declined leadership transfers before this replica gives up. Attempts are limited because
+     * each one briefly blocks the group's commands.
+     */
     private static final int MAX_DECLINES = 3;
 
     /**
@@ -39,7 +48,10 @@ final class PreferredLeaderClaim {
 
     private List<Long> order = List.of();
 
-    /** The number of transfers that may still be attempted, or 0 if this replica has no claim. */
+    /**
+     * The number of leadership transfers that this replica may still attempt, or 0 if it is not trying to become the
+     * leader.
+     */
     private int triesLeft;
 
     private int failures;
@@ -54,8 +66,8 @@ final class PreferredLeaderClaim {
     }
 
     /**
-     * Campaigns repeatedly until a new group has had an election, because the other hosts drop messages until their
-     * replicas run.
+     * Campaigns repeatedly until a new group has had an election. One campaign is not enough, because the other hosts
+     * drop vote requests until they have started their replicas of the group.
      */
     void campaign(RaftNode node) {
         campaign(node, timing.nanoTime() + CAMPAIGN_TIMEOUTS * timing.electionNanos(), timing.tickNanos() / 8);
@@ -74,8 +86,8 @@ final class PreferredLeaderClaim {
     }
 
     /**
-     * Schedules a claim if one is due. Called when the preferred leader order, the members or the leader may have
-     * changed.
+     * Schedules a request for the leadership if this replica should make one. Called when the preferred leader order,
+     * the members or the leader may have changed.
      */
     void check(LeaderTaskContext local, List<Long> currentOrder) {
         long id = local.node().id();
@@ -102,7 +114,8 @@ final class PreferredLeaderClaim {
 
     private void claim(LeaderTaskContext local, List<Long> settledOrder) {
         if (!settledOrder.equals(order)) {
-            // The order has changed. Wait again, so that other hosts' claims under the old order can finish.
+            // The preferred leader order has changed. Wait again, so that leadership transfers that other hosts started
+            // under the old order can finish.
             busy = false;
             check(local, order);
             return;
@@ -113,7 +126,8 @@ final class PreferredLeaderClaim {
             triesLeft = 0;
         }
         if (leader == RawNode.NONE || !mayClaim(local)) {
-            // Stop here. The next leader change, or this replica's promotion, schedules another claim.
+            // Stop here. The next leader change, or this replica's promotion, schedules another attempt to become the
+            // leader.
             busy = false;
             return;
         }

@@ -44,8 +44,8 @@ public final class ReplicaChangeReporter {
     }
 
     /**
-     * Reports the removals and the move that a leader's plan shows as complete, and retries until the report is
-     * committed. Thread-safe.
+     * Reports to the catalogue the replica removals, and any replica move, that the given plan shows as complete.
+     * Retries until the report is committed. Thread-safe.
      */
     void add(GroupRow row, MembershipChangePlan plan) {
         if (plan.removedKeys().isEmpty() && !plan.hasArrived()) {

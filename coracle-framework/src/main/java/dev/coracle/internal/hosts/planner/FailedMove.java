@@ -8,7 +8,8 @@ import dev.coracle.internal.bytes.ByteWriter;
 /**
  * A replica move that failed and was undone.
  *
- * @param recent whether it is too early to retry the move; afterward, other hosts are merely preferred
+ * @param recent whether the failure is so recent that the move must not be retried yet. An older failure only makes the
+ *     planner prefer other hosts.
  */
 public record FailedMove(long group, long host, String reason, boolean recent) {
     String describe() {

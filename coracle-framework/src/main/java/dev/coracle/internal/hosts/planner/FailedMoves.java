@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /** The failed replica moves that all hosts have reported, indexed by group and by target host. */
 final class FailedMoves {
     /**
-     * The number of recent failures at which the target host is assumed to be at fault, and no group is moved there.
+     * The number of recent failed moves to one host at which that host is assumed to be faulty. No further replicas are
+     * then moved to it.
      */
     private static final int MAX_PER_HOST = 3;
 

@@ -10,8 +10,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Computes the free heap and disk space of each host, after the moves that are in progress or planned. A replica that is
- * leaving counts until it is gone. Only replicas count against a heap, because the JVM's own figures include garbage.
+ * Computes the free heap and disk space that each host will have after the replica moves that are in progress or
+ * planned. A replica that is leaving a host still uses space there until it is gone. Heap usage is the sum of the
+ * replicas' sizes, because the JVM's own figures include garbage.
  */
 public final class FreeCapacity {
     /** The disk space that must stay free: 1.5 times the amount below which the log refuses commands. */

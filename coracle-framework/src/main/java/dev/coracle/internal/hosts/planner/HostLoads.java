@@ -55,8 +55,8 @@ final class HostLoads {
     }
 
     /**
-     * Returns how many of a group's replicas exceed the number that one zone can lose without losing the majority. A
-     * host without a zone counts as its own zone.
+     * Returns how many of a group's replicas would have to move to other zones so that the group keeps its majority
+     * when any one zone fails. A host without a zone counts as its own zone.
      */
     int zoneExcess(Collection<Long> hosts, int replicas) {
         Map<String, Integer> counts = new HashMap<>();
@@ -78,8 +78,9 @@ final class HostLoads {
     }
 
     /**
-     * Returns whether a move improves the balance of its type, or else of all replicas together. A sequence of such
-     * moves always ends.
+     * Returns whether moving a replica between two hosts improves the balance. The move must even out the replicas of
+     * its group type, or leave those equally balanced and even out the total replica counts. Each such move is a strict
+     * improvement, so rebalancing terminates.
      */
     boolean evensOut(String type, long from, long to) {
         int difference = replicas(from, type) - replicas(to, type);

@@ -47,8 +47,8 @@ public final class ApplicationFuture<T> extends CompletableFuture<T> {
     }
 
     /**
-     * Returns {@link #outcome}. If no callback would run, also completes this future, so that inherited methods that
-     * cannot be overridden see the outcome.
+     * Returns the internal future that holds the outcome. If the outcome is known and no callbacks are waiting, this
+     * future is completed too, so that inherited methods that cannot be overridden see the outcome.
      */
     private CompletableFuture<T> observed() {
         if (outcome.isDone() && !super.isDone() && getNumberOfDependents() == 0) {

@@ -49,8 +49,8 @@ public final class DefaultKeys implements Keys {
     }
 
     /**
-     * Returns an internal instance that reports no traces. Listing locks takes many reads, and status pages do it
-     * regularly.
+     * Returns an instance for listing locks. It reports no traces, because each listing takes many reads, and status
+     * pages list the locks regularly.
      */
     public static Keys forDirectory(StoreRequestSender requests, WatchManager watches) {
         return new DefaultKeys(requests, watches, false, new StoreCallTracer(null, requests.scheduler()));

@@ -37,8 +37,8 @@ public final class IdempotentCommandResender {
     }
 
     /**
-     * Sends the command, and returns a future for the first reply. If the future fails, another copy may still be
-     * applied, whatever certainty the exception reports.
+     * Sends the command repeatedly, and returns a future for the first reply. If the future fails, one of the copies
+     * may still be applied, even if the exception says that the command had no effect.
      */
     public static CompletableFuture<Reply> send(
             StoreConnection cluster, StoreStepScheduler scheduler, Request.Command command, Duration timeout) {

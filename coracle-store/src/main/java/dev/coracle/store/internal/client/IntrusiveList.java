@@ -29,7 +29,7 @@ final class IntrusiveList<E extends IntrusiveList.Link<E>> {
     }
 
     /** Removes an element. Does nothing if the element is not in the list. */
-    @SuppressWarnings("ReferenceEquality") // The identity of the element is meant.
+    @SuppressWarnings("ReferenceEquality") // Elements are deliberately compared by identity.
     void remove(E element) {
         E previous = links(element).previous;
         E next = links(element).next;

@@ -18,7 +18,10 @@ final class ListenerExecutor implements Executor {
 
     private final Executor callbacks;
 
-    /** Not an {@code ArrayDeque}, which loses its content if it fails to grow. */
+    /**
+     * The tasks that are waiting for a thread. This is a linked list, because an {@code ArrayDeque} loses its content
+     * if it runs out of memory while growing.
+     */
     @SuppressWarnings("JdkObsolete")
     private final Queue<Runnable> waiting = new LinkedList<>();
 

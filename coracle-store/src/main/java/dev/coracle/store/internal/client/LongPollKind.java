@@ -4,14 +4,17 @@ import dev.coracle.store.Span;
 import dev.coracle.store.internal.model.Request;
 
 /**
- * The kinds of long-poll queries. A member has separate slots ("places") for each kind, so that watches cannot crowd
- * out lock waiters.
+ * The kinds of long-poll queries. A member limits the number of waiting polls of each kind separately, so that watches
+ * cannot crowd out lock waiters. The limits are measured in slots, called "places" in the code.
  */
 public enum LongPollKind {
     WAITERS(16_384),
     WATCHES(12_288);
 
-    /** A query takes one slot, plus one more for every this many bytes of its keys. */
+    /**
+     * The number of key bytes for which a long poll is charged one extra slot against the member's limit on waiting
+     * polls.
+     */
     private static final int BYTES_PER_PLACE = 512;
 
     private final int places;

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends the long-poll queries of this process's watches and lock waiters. Thread-safe.
  *
- * <p>A member without a free slot still responds to a poll if it has news, and otherwise refuses it. Refused polls are
- * deferred, and retried in order at a limited rate. A process may have more polls in flight than a member has slots, so
- * the waiting polls never prevent the others from being sent.
+ * <p>A member lets only a limited number of polls wait. Beyond that limit, it refuses a poll unless it can respond
+ * immediately. This class defers refused polls, and retries them in order at a limited rate. It allows more polls in
+ * flight than a member lets wait, so that the waiting polls never prevent other polls from being sent.
  *
  * <p>A poll that times out is also deferred, and its timeout is doubled. Otherwise a member whose backlog exceeds the
  * timeout would work only on polls that are about to expire, and respond to none in time.
@@ -32,10 +32,13 @@ public final class LongPollSender {
 
     static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** The number of slots' worth of deferred polls that are retried in one round. */
+    /** The maximum number of deferred polls that are retried in one batch. A poll with long keys counts as several. */
     static final int ROUND_PLACES = 256;
 
-    /** The number of slots by which this process's new polls may exceed a member's capacity. */
+    /**
+     * The number of new polls that this process may have in flight beyond the number that a member lets wait. A poll
+     * with long keys counts as several.
+     */
     static final int SPARE_PLACES = 768;
 
     private final StoreConnection cluster;
@@ -89,7 +92,7 @@ public final class LongPollSender {
         volatile Duration timeout = TIMEOUT;
         volatile @Nullable CompletableFuture<Reply> sent;
 
-        /** Whether this poll currently occupies its slots. Guarded by its {@link Sender}. */
+        /** Whether this poll currently counts toward the limit on polls in flight. Guarded by its {@link Sender}. */
         boolean hasPlaces;
 
         Poll(Request.Question question, long sinceNanos) {
@@ -102,8 +105,8 @@ public final class LongPollSender {
         public boolean cancel(boolean interrupt) {
             boolean canceled = super.cancel(interrupt);
             CompletableFuture<Reply> last = sent;
-            // Cancel only on a local member. A remote member cannot be notified, so the poll keeps its slots until the
-            // response arrives.
+            // Cancel the request only if the member is in this process. A remote member cannot be told of the
+            // cancellation, so the poll counts as in flight until its response arrives.
             if (last != null && cluster.member().isPresent()) {
                 last.cancel(false);
             }
@@ -116,8 +119,8 @@ public final class LongPollSender {
         private final int newPlaces;
 
         /**
-         * The deferred polls. Guarded by {@code this}, like the fields below. Not an {@code ArrayDeque}, which loses
-         * its content if it fails to grow.
+         * The polls that are waiting to be retried. Guarded by {@code this}, like the fields below. This is a linked
+         * list, because an {@code ArrayDeque} loses its content if it runs out of memory while growing.
          */
         @SuppressWarnings("JdkObsolete")
         private final Queue<Poll> putOff = new LinkedList<>();

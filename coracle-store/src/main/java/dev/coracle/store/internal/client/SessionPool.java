@@ -58,7 +58,8 @@ final class SessionPool {
                     "all " + MAX_SESSIONS + " sessions have writes pending; wait for some to end"));
         }
         try {
-            // Drop the session after an error, because its window may never advance again.
+            // Drop the session after an error, because a command that never completes would keep the session from
+            // accepting further commands.
             Consumer<Throwable> onError = thrown -> {
                 drop(slot);
                 reply.completeExceptionally(thrown);

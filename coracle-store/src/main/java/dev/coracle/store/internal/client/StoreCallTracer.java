@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the application's calls on a store to the {@link RequestObserver}. A nested call is part of the outer call's
- * trace.
+ * Reports the application's calls on a store to the {@link RequestObserver}. If one store call makes another, both are
+ * reported as a single trace.
  */
 public final class StoreCallTracer {
     private static final String GROUP = "store";

@@ -20,8 +20,8 @@ public interface StoreConnection extends AutoCloseable {
     CompletableFuture<Reply> propose(Request.Command command, Duration timeout);
 
     /**
-     * Sends one attempt of a request, or fails with {@link StoreRefusalPhrase#STARTING} if this process has too many writes in
-     * flight.
+     * Sends one attempt of a request. If this process has too many writes in flight, the attempt fails with the
+     * retryable refusal {@link StoreRefusalPhrase#STARTING} instead.
      */
     default CompletableFuture<Reply> pace(Request request, Supplier<CompletableFuture<Reply>> send) {
         return send.get();

@@ -48,7 +48,8 @@ public final class StoreFailures {
      * Converts the leader's "store is full" refusal to a {@link StoreException}. Returns any other failure unchanged.
      */
     static RuntimeException orFull(RaftException failure) {
-        // Require NOT_DONE: an earlier attempt with an unknown outcome may have been applied despite the refusal.
+        // Convert only if the command certainly had no effect (NOT_DONE). Otherwise an earlier attempt may have been
+        // applied despite the refusal.
         return failure.certainty() == RaftException.Certainty.NOT_DONE && StoreRefusalPhrase.FULL.matches(failure)
                 ? new StoreException(
                         StoreException.Kind.FULL,

@@ -9,8 +9,8 @@ import dev.coracle.RaftException;
  */
 public enum StoreRefusalPhrase {
     /**
-     * The state machine does not have its cluster ID yet. Clients of all versions retry such a request, so the leader
-     * also uses this refusal to delay writes. The message has no further detail.
+     * The refusal for a request that arrives before the state machine has its cluster ID. Clients of all versions retry
+     * after this refusal, so the leader also uses it to make clients retry a write later.
      */
     STARTING("the store is starting"),
 
@@ -18,8 +18,8 @@ public enum StoreRefusalPhrase {
     FULL("the store is full: "),
 
     /**
-     * The framework's message for a query that failed because the member threw an exception, hung or stopped. Earlier
-     * versions also report a timeout this way.
+     * The refusal for a query that failed because the member threw an exception, hung or stopped. Members of earlier
+     * versions also use it for a query that timed out.
      */
     MEMBER_FAULT("the query ");
 

@@ -87,7 +87,10 @@ public final class StoreRequestSender {
         return send(question, timeout, timeLeft -> cluster.ask(question, timeLeft.get()));
     }
 
-    /** Runs a query that is exempt from the quota. Only for the few reads that verify this process's lock holds. */
+    /**
+     * Runs a query that does not count toward this process's limit on pending requests. Use it only for the few reads
+     * that verify that this process still holds its locks.
+     */
     public CompletableFuture<Reply> check(Request.Question question, Duration limit) {
         return begin(timeLeft -> cluster.ask(question, timeLeft.get()), limit);
     }
@@ -209,8 +212,8 @@ public final class StoreRequestSender {
     }
 
     /**
-     * Fails a request because the store has not started. A member that still waits for the other initial members has
-     * term 0, and its status request fails with a message that names them; that message is used if available.
+     * Fails a request because the store has not started. If the local member is still waiting for the other initial
+     * members, its status request fails with a message that names them, and this method reuses that message.
      */
     private void failAsNotStarted(CompletableFuture<Reply> outcome) {
         CompletableFuture<?> status = cluster.member()

@@ -27,8 +27,8 @@ public final class StoreStepScheduler implements AutoCloseable {
     private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * The number of sweeps by which a request may exceed its timeout. Sweeps are counted instead of time, because the
-     * process may have been paused.
+     * The number of periodic checks (sweeps) for which a request may stay pending after its timeout before it is
+     * failed. Sweeps are counted instead of elapsed time, so that a pause of the process does not fail requests.
      */
     private static final int MAX_OVERDUE_SWEEPS = 8;
 
@@ -39,7 +39,7 @@ public final class StoreStepScheduler implements AutoCloseable {
     private final World.Worker timer;
     private final Executor steps;
 
-    /** The registered steps. Guarded by {@code this}, like {@link #closed}. */
+    /** The steps that have been scheduled but have not finished. Guarded by {@code this}, like {@link #closed}. */
     private final IntrusiveList<Step> unfinished = new IntrusiveList<>();
 
     private boolean closed;
@@ -55,7 +55,10 @@ public final class StoreStepScheduler implements AutoCloseable {
         return world.clock().nanoTime();
     }
 
-    /** Returns the executor for application code. Steps must not depend on it, because that code may block. */
+    /**
+     * Returns the executor for application code. The store's own callbacks must never wait for this executor, because
+     * application code may block it.
+     */
     public Executor callbacks() {
         return world.threads().dependents();
     }
@@ -120,7 +123,10 @@ public final class StoreStepScheduler implements AutoCloseable {
         return OVERDUE.equals(StoreFailures.cause(failure).getMessage());
     }
 
-    /** Transforms the result of a future as {@code thenApply} does, but runs the function as a registered step. */
+    /**
+     * Transforms the result of a future as {@code thenApply} does. The function runs through this scheduler, so that it
+     * is not lost if memory runs out.
+     */
     public <T, R> CompletableFuture<R> map(CompletableFuture<T> future, Function<T, R> function) {
         CompletableFuture<R> mapped = new CompletableFuture<>();
         whenDone(
@@ -264,7 +270,10 @@ public final class StoreStepScheduler implements AutoCloseable {
         }
     }
 
-    /** A registered step, which runs at most once. The methods of this class allocate no memory. */
+    /**
+     * A callback that the scheduler tracks until it has finished, and that runs at most once. The methods of this class
+     * allocate no memory, so that they work when the heap is full.
+     */
     private abstract class Step extends IntrusiveList.Link<Step> {
         final @Nullable TracedCall call = TracedCall.current();
         private final Consumer<Throwable> onError;
@@ -277,7 +286,10 @@ public final class StoreStepScheduler implements AutoCloseable {
             this.onError = onError;
         }
 
-        /** Called by each sweep, unless the step has thrown. */
+        /**
+         * Lets this step check whether it is overdue. The scheduler calls this method periodically, unless the step has
+         * thrown an exception.
+         */
         void check(long nowNanos) {}
 
         synchronized boolean maybeBegin() {
@@ -334,7 +346,7 @@ public final class StoreStepScheduler implements AutoCloseable {
         private final BiConsumer<T, @Nullable Throwable> action;
         private final @Nullable Long deadlineNanos;
 
-        /** The number of sweeps since the deadline passed. Used only on the timer thread. */
+        /** The number of the scheduler's periodic checks since the deadline passed. Used only on the timer thread. */
         private int overdueSweeps;
 
         Dependent(

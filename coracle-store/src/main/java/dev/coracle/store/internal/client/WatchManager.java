@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Manages the open watches of a process. Each watch long-polls for its next events after its listener has handled the
- * previous ones. A watch ends if a step throws, so it never skips events. Thread-safe.
+ * previous ones. If polling or delivery throws an exception, the watch ends instead of skipping events. Thread-safe.
  */
 public final class WatchManager {
     private static final Logger LOG = LoggerFactory.getLogger(StoreLogging.NAME);
@@ -69,8 +69,8 @@ public final class WatchManager {
         private final CompletableFuture<Watch> ended = new CompletableFuture<>();
 
         /**
-         * Completes with true when the watch fails or is closed. Unlike failing {@link #ended}, this allocates no
-         * memory.
+         * Completes with true when the watch fails or is closed. It exists in addition to {@link #ended}, because
+         * completing a future with a constant needs no memory, whereas failing one does.
          */
         private final CompletableFuture<Boolean> over = new CompletableFuture<>();
 
@@ -198,7 +198,8 @@ public final class WatchManager {
 
         @Override
         public synchronized CompletableFuture<Watch> ended() {
-            // Reuse the copy unless it is done, because each copy stays in memory until the watch ends.
+            // Return the same future as last time unless it is done, because each future that is handed out stays in
+            // memory until the watch ends.
             if (shown == null || shown.isDone()) {
                 shown = scheduler.forApplication(ended);
             }

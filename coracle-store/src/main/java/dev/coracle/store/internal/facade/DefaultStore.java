@@ -150,7 +150,7 @@ public final class DefaultStore implements Store {
         return directory;
     }
 
-    /** Checks this process's lock holds immediately, and ends those whose keys have been deleted. */
+    /** Checks immediately whether this process still holds its locks, and reports any that it has lost. */
     public CompletableFuture<?> checkHolds() {
         return keeper.checkHolds();
     }

@@ -167,7 +167,8 @@ final class KeyBackedMap<V> implements StoreMap<V> {
 
     private <R> CompletableFuture<R> updateAsync(String key, Function<Optional<V>, Decision<R>> decide) {
 
-        // Use one trace for all requests, since only the first is sent on the caller's thread.
+        // Start the trace here, so that it covers all requests of the update. Only the first request is sent on the
+        // caller's thread.
         return traces.of(RequestObserver.Kind.COMMAND, () -> {
             AsyncStoreCall<R> call = new AsyncStoreCall<>(scheduler);
             tryUpdate(key, decide, scheduler.nanoTime(), call);
@@ -248,7 +249,8 @@ final class KeyBackedMap<V> implements StoreMap<V> {
     @Override
     public Watch watch(Listener<V> listener) {
         Objects.requireNonNull(listener, "listener");
-        // Check for the end before each event, because the listener may close the watch in the middle of a revision.
+        // Check before each event whether the watch has ended, because the listener may close the watch in the middle
+        // of a revision.
         AtomicReference<Future<?>> ended = new AtomicReference<>(new CompletableFuture<>());
         Watch watch = watches.mirror(Span.prefix(prefix), entries -> listener.onContent(mapOf(entries)), events -> {
             for (Event event : events) {

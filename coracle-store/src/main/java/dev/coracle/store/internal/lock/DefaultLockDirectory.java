@@ -132,8 +132,8 @@ public final class DefaultLockDirectory implements LockDirectory {
     }
 
     /**
-     * Deletes a holder's key if it still has the holder's token. The check is needed because etcd's clients and
-     * ShedLock reuse a key with a new token.
+     * Deletes a lock holder's key, but only if the key's create revision still equals the holder's fencing token. The
+     * condition is needed because etcd's clients and ShedLock reuse the same key for later acquisitions.
      */
     private CompletableFuture<Optional<Contender>> delete(KeyValue entry, Contender holder) {
         Span key = Span.of(entry.key());
@@ -154,8 +154,8 @@ public final class DefaultLockDirectory implements LockDirectory {
     }
 
     /**
-     * Converts a failed role check to the exception for the caller. Only a member's refusal is final; other failures
-     * are retryable.
+     * Converts a failed check of this process's administrator role to the exception for the caller. The exception is
+     * retryable unless a member explicitly refused the role.
      */
     private RaftException unconfirmed(Throwable cause) {
         if (cause instanceof RaftException refusal && refusal.kind() == RaftException.Kind.REFUSED) {

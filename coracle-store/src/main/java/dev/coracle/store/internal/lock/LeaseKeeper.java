@@ -20,8 +20,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Obtains the process's lease on demand, and renews it while it is in use. Renewals use no session, and the timer polls
- * their results, so they do not depend on any thread that runs application code. Thread-safe.
+ * Obtains the lease to which this process's lock keys are attached, and renews it while it is in use. Renewals run
+ * entirely on the timer thread and use no client session, so that blocked application code cannot delay them.
+ * Thread-safe.
  */
 public final class LeaseKeeper {
     private static final int TICKS_PER_TTL = 16;
@@ -105,7 +106,10 @@ public final class LeaseKeeper {
         return holds;
     }
 
-    /** Checks this process's lock holds immediately, and ends those whose keys have been deleted. */
+    /**
+     * Checks immediately whether this process still holds its locks. A lock whose key has been deleted is reported as
+     * lost.
+     */
     public CompletableFuture<?> checkHolds() {
         Optional<ProcessLease> lease = granted();
         return lease.isPresent()
@@ -131,9 +135,7 @@ public final class LeaseKeeper {
 
     private record Renewal(long sentNanos, CompletableFuture<Reply> reply) {}
 
-    /**
-     * Renews one lease until it is lost or abandoned. A tick that throws is run again. Used only on the timer thread.
-     */
+    /** Renews one lease periodically, until the lease is lost or abandoned. Used only on the timer thread. */
     private final class Renewals {
         private final ProcessLease lease;
         private final List<Renewal> unanswered = new ArrayList<>();
@@ -190,8 +192,8 @@ public final class LeaseKeeper {
                 lease.confirm(renewal.sentNanos);
                 nextNanos = renewal.sentNanos + ttl.toNanos() / 4;
             } else {
-                // The lease is gone, or the cluster was restored and may lack this process's keys or have released
-                // ones.
+                // The lease has ended, or the cluster was restored from a backup. After a restore, this process's lock
+                // keys may be missing or outdated, so the lease is abandoned in both cases.
                 lease.abandon(ProcessLease.ENDED);
             }
             return true;

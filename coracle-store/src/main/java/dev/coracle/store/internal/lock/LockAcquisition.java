@@ -20,8 +20,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call to acquire a lock or a permit. It adds a {@link LockClaim} to the queue, waits until the claim is first, and
- * starts over if the claim is lost. If a step throws, the call fails and its claim is withdrawn.
+ * One call to acquire a lock or a semaphore permit. It adds a key (a {@link LockClaim}) to the lock's queue, waits
+ * until that key is first, and starts over if the key is lost. If an exception occurs, the call fails and the key is
+ * deleted.
  */
 final class LockAcquisition {
     /** The timeout of a call that waits indefinitely. */
@@ -30,8 +31,8 @@ final class LockAcquisition {
     private static final long FIRST_ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * The first interval between deadline checks; later ones double. A single timer task for a distant deadline would
-     * keep a finished acquisition in memory.
+     * The initial interval between checks of the deadline, which doubles after each check. The deadline is polled
+     * because a single timer task for a distant deadline would keep a finished acquisition in memory.
      */
     private static final long FIRST_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -41,7 +42,10 @@ final class LockAcquisition {
      */
     private static final int FIRST_REQUESTS = 3;
 
-    /** A successful acquisition: the claim, and the create revision of its key as the fencing token. */
+    /**
+     * A successful acquisition: the entry in the lock's queue, and the fencing token, which is the create revision of
+     * that entry's key.
+     */
     record Won(LockClaim claim, long token) {}
 
     /** The result of the call, which is empty if it timed out. Completing this future externally aborts the call. */
@@ -54,8 +58,8 @@ final class LockAcquisition {
     private final long startNanos;
 
     /**
-     * Whether the cluster has not yet responded to any acquisition of this process. Such attempts get more time, since
-     * they also connect and load classes.
+     * Whether the cluster has not yet responded to any lock request of this process. If so, this call gets more time,
+     * because it must also open connections and load classes.
      */
     private final boolean isFirstContact;
 
@@ -70,8 +74,9 @@ final class LockAcquisition {
     private final Consumer<Throwable> onError = StoreStepScheduler.failing(outcome);
 
     /**
-     * The claim in the queue, or null. It is set before {@link #outcome} is checked, and read after the outcome
-     * completes, so that one of two racing threads always withdraws it.
+     * This call's entry in the lock's queue, or null. One thread sets this field and then checks {@link #outcome},
+     * while another completes the outcome and then reads this field. If the call is aborted, at least one of them
+     * therefore sees that the entry must be removed.
      */
     private final AtomicReference<@Nullable LockClaim> current = new AtomicReference<>();
 
@@ -233,7 +238,7 @@ final class LockAcquisition {
         }
     }
 
-    /** Waits until the claim is the oldest one of this process in the queue. */
+    /** Waits until no other waiter of this process is ahead of the given one in the lock's queue. */
     private void awaitOlderOnes(LockClaim claim, long createRevision) {
         Runnable leave = () -> localQueues.leave(rivals, createRevision);
         // Register the cleanup before joining, so that an error cannot leave this waiter blocking the local queue.
@@ -247,7 +252,7 @@ final class LockAcquisition {
     }
 
     private void awaitTurn(LockClaim claim, long createRevision) {
-        // If the lease is lost, each of its claims is notified and starts over, so there is nothing to do here.
+        // If the lease is lost, every waiter that uses it is notified and starts over, so there is nothing to do here.
         if (!isCurrent(claim) || !claim.lease.isValid()) {
             return;
         }
@@ -269,7 +274,8 @@ final class LockAcquisition {
                     if (failure != null) {
                         retryOrFail(failure, () -> awaitTurn(claim, createRevision));
                     } else if (turn == Reply.Turn.FIRST) {
-                        // Do not wake others for a semaphore's first waiter, which has not admitted any of them yet.
+                        // For a semaphore, do not wake the other local waiters yet. They can proceed only after this
+                        // first waiter has granted them permits.
                         leaveQueue(claim, createRevision, !claim.movesKey());
                     } else if (turn == Reply.Turn.GONE && claim.movesKey()) {
                         leaveQueue(claim, createRevision, true);
@@ -283,9 +289,10 @@ final class LockAcquisition {
     }
 
     /**
-     * Admits the claim and removes it from the local queue.
+     * Makes a waiter a holder of the lock, and removes it from this process's list of waiters.
      *
-     * @param inGroup whether other waiters may have become eligible together with this one
+     * @param inGroup whether other waiters, such as further readers, may be able to acquire the lock together with this
+     *     one
      */
     private void leaveQueue(LockClaim claim, long createRevision, boolean inGroup) {
         admit(claim, createRevision, false);
@@ -341,7 +348,8 @@ final class LockAcquisition {
     }
 
     private void win(LockClaim claim, long token) {
-        // Allocate first, so that nothing can fail while the claim has no owner.
+        // Allocate the result first. Running out of memory after clearing "current" would leave a key that nobody
+        // deletes.
         Optional<Won> won = Optional.of(new Won(claim, token));
         if (!claim.lease.isValid()) {
             beginAgain(claim);

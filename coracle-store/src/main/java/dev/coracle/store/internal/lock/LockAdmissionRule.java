@@ -8,9 +8,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Defines the key layout of a lock or a semaphore, and the rule by which a waiter becomes a holder. A claim puts its
- * key in {@link #waiters}. Unless the lock is free, it waits until {@link #rivals} has no older key, and is then
- * admitted.
+ * Defines the key layout of a lock or a semaphore, and the rule by which a waiter becomes a holder. A waiter puts its
+ * key in the range {@link #waiters}. Unless the lock is free, it waits until the range {@link #rivals} has no older
+ * key, and then becomes a holder.
  */
 interface LockAdmissionRule {
     /** Returns the key range of the holders. */
@@ -25,27 +25,31 @@ interface LockAdmissionRule {
     /** Returns whether several waiters can be admitted together, as readers can. */
     boolean admitsGroups();
 
-    /** Checks whether the lock may be free, so that it is worthwhile for a call with a zero timeout to put its key. */
+    /**
+     * Checks whether the lock may be free. A call with a zero timeout uses this check to avoid writing its key to the
+     * queue in vain.
+     */
     CompletableFuture<Boolean> mayBeFree();
 
     /**
-     * Returns the transaction that puts a claim's key if its conditions hold.
+     * Returns the transaction that adds a waiter's key to the lock's queue.
      *
-     * @param waits whether the caller is willing to wait for other holders
+     * @param waits whether the caller is willing to wait if the lock is taken
      */
     Op.Txn entry(Op.Put put, boolean waits);
 
     /**
-     * Returns whether the result of {@link #entry} shows that the claim can be admitted without waiting.
+     * Returns whether the result of the {@link #entry} transaction shows that the caller can acquire the lock without
+     * waiting.
      *
-     * @throws StoreException if the result shows that the claim can never be admitted
+     * @throws StoreException if the result shows that the caller can never acquire the lock
      */
     boolean isFree(Result.Txn entered);
 
     /**
-     * Turns a claim into a holder, and returns its fencing token, or empty if the claim has lost its place. Called when
-     * the lock is free, the claim is first, or another waiter has exchanged its waiting key. May be retried after a
-     * failure.
+     * Makes a waiter a holder, and returns its fencing token, or empty if the waiter has lost its place in the queue.
+     * This method is called when the lock is free, when the waiter is first in the queue, or when another waiter has
+     * granted it a semaphore permit. It may be retried after a failure.
      */
     CompletableFuture<OptionalLong> admit(LockClaim claim, long createRevision, boolean free);
 }

@@ -20,16 +20,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One key in a lock's queue, from its creation to its deletion. The key must be deleted when the claim ends, or the
- * lease abandoned; otherwise the key would block the lock for as long as the process lives.
+ * One key in a lock's queue, which represents a waiter or a holder. When the key is no longer needed, it must be
+ * deleted or its lease must be abandoned. Otherwise the key would block the lock for as long as the process lives.
  */
 final class LockClaim {
     final ProcessLease lease;
 
-    /** The claim's key while it holds the lock. */
+    /** The key that is stored while the lock is held. */
     final ByteString key;
 
-    /** The claim's key while it waits. It differs from {@link #key} only for a semaphore. */
+    /** The key that is stored while waiting for the lock. It differs from {@link #key} only for a semaphore. */
     final ByteString waitingKey;
 
     /**
@@ -43,7 +43,10 @@ final class LockClaim {
     private final LockRequestThrottle puts;
     private final LockRequestThrottle deletes;
 
-    /** Completes with whether the key was put, once a delayed put can no longer arrive or the lease is abandoned. */
+    /**
+     * Completes with whether the key was written to the store. It completes only when the write can no longer take
+     * effect late, or when the lease has been abandoned.
+     */
     private final CompletableFuture<Boolean> placed = new CompletableFuture<>();
 
     private final CompletableFuture<Boolean> withdrawn = new CompletableFuture<>();
@@ -70,12 +73,15 @@ final class LockClaim {
         scheduler = requests.scheduler();
     }
 
-    /** Returns whether the claim exchanges its waiting key for another key when it becomes a holder. */
+    /**
+     * Returns whether the waiter's key is replaced by a different key when the waiter becomes a holder, as it is for a
+     * semaphore.
+     */
     boolean movesKey() {
         return !key.equals(waitingKey);
     }
 
-    /** Returns whether the withdrawal found that somebody else had already deleted the key. */
+    /** Returns whether somebody else had already deleted the key when this process tried to delete it. */
     boolean wasFoundDeleted() {
         return foundDeleted;
     }
@@ -136,7 +142,7 @@ final class LockClaim {
         return withdrawn;
     }
 
-    /** Withdraws a claim that holds its lock, and traces that as an unlock call of the application. */
+    /** Releases the lock by deleting its key, and traces the release as an unlock call of the application. */
     CompletableFuture<Boolean> release() {
         try {
             return requests.traces().areOn() && !withdrawing.get()
@@ -166,8 +172,8 @@ final class LockClaim {
         scheduler.whenDone(
                 deletes.send(() -> requests.once(new Request.Write(Op.all(both)), requests.timeout())),
                 (reply, failure) -> {
-                    // Require a valid lease: an invalid one may have expired, deleting the key, after the withdrawal
-                    // began.
+                    // Conclude that somebody else deleted the key only if the lease is still valid. Otherwise the lease
+                    // may have expired and taken the key with it.
                     foundDeleted |= failure == null && firstTry && deletedNothing((Reply.Ran) reply) && lease.isValid();
                     if (failure == null || !lease.isValid()) {
                         finish();

@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import dev.coracle.store.internal.client.StoreRequestSender;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Creates the claims of one process, and gives each of them unique keys. Thread-safe. */
+/**
+ * Creates this process's entries for lock queues ({@link LockClaim}s), and gives each entry a unique key. Thread-safe.
+ */
 final class LockClaimFactory {
 
     private final StoreRequestSender requests;

@@ -14,19 +14,22 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Verifies that a lease's lock holds still exist. It reads their keys every quarter of the TTL, and ends the holds
- * whose keys are missing. The reads are linearizable and start after the hold, so a missing key must have been deleted.
- * Waiters detect deletion through their own polls.
+ * Verifies that this process still holds the locks that it acquired under one lease. It reads their keys every quarter
+ * of the lease's TTL, and reports a lock as lost if its key is missing. The reads are linearizable, so a missing key
+ * must have been deleted.
  *
- * <p>The lease is abandoned if it has claims and no read has succeeded for a whole TTL. Without current reads, the
- * process would notice neither a forced release nor that a waiter has become first.
+ * <p>If the lease has holders or waiters and no read has succeeded for a whole TTL, the lease is abandoned. A process
+ * that cannot read would notice neither a forced release nor that one of its waiters has become first in a queue.
  */
 final class LockHoldVerifier {
     static final String GONE = "its key was deleted, for example by an operator";
 
     private static final String UNINFORMED = "this process has learned nothing current from the store for a TTL";
 
-    /** The number of hold keys per read. Together with the process's name key, they fill a transaction. */
+    /**
+     * The maximum number of lock keys per read. This is one less than a transaction's limit, because each read also
+     * includes the key that stores the process's name.
+     */
     private static final int KEYS_PER_READ = 127;
 
     private static final int READS_AT_ONCE = 8;
@@ -44,7 +47,7 @@ final class LockHoldVerifier {
     private final long intervalNanos;
     private final Duration timeout;
 
-    /** The last time at which a read succeeded or the lease had no claims. */
+    /** The last time at which a read succeeded, or at which the lease had no lock holders or waiters. */
     private volatile long informedNanos;
 
     // Used only on the timer thread.
@@ -116,7 +119,8 @@ final class LockHoldVerifier {
 
     private void onRead(List<ProcessLease.Held> batch, List<Result> results) {
         boolean named = ((Result.Get) results.get(batch.size())).count() > 0;
-        // Report a missing name only if there are holds: a waiter may not have put its key and the name yet.
+        // Report the process's name key as missing only if it holds a lock. The name key is written with the first lock
+        // key, which a waiter may not have written yet.
         if (!named && !batch.isEmpty()) {
             lease.presence.onMissing();
         }
@@ -128,7 +132,8 @@ final class LockHoldVerifier {
                     .isPresent();
             if (!exists) {
                 held.claim().lost.complete(named ? GONE : "its key was deleted, or its lease has ended");
-                // Withdraw anyway: somebody may have recreated the key, which would block the lock.
+                // Delete the key although it was missing, because somebody may have recreated it, which would block the
+                // lock.
                 var unused = held.claim().withdraw();
             }
         }

@@ -23,8 +23,8 @@ record LockKeyRange(Kind kind, String name, Span span) {
     private static final int MAX_KEY_BYTES = 4096;
 
     /**
-     * Matches a claim's key. Coracle's keys end in the lease ID and a number, and those of etcd's clients in the lease
-     * ID alone.
+     * Matches the key of a lock's holder or waiter. Coracle's keys end in the lease ID and a number, and the keys of
+     * etcd's clients end in the lease ID alone.
      */
     private static final Pattern CLAIM = Pattern.compile("(?s).+/0*(\\p{XDigit}{1,16})(?:-\\d+)?");
 
@@ -143,8 +143,8 @@ record LockKeyRange(Kind kind, String name, Span span) {
     }
 
     /**
-     * Returns the key with the given token if it holds the lock, that is, if no conflicting key is older. A permit
-     * conflicts with no key, and a reader only with writers.
+     * Returns the key with the given fencing token if it holds the lock, which is the case if no conflicting key is
+     * older. Semaphore permits never conflict with each other, and readers conflict only with writers.
      */
     Optional<KeyValue> holder(Result.Txn read, long token) {
         return first(read, 0)

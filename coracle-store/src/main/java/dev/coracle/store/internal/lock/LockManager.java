@@ -177,8 +177,8 @@ public final class LockManager {
         }
 
         /**
-         * Cancels an acquisition whose hold will never reach the application, and releases the hold if it was already
-         * acquired. Idempotent.
+         * Cancels an acquisition whose result can no longer be delivered to the application, and releases the lock if
+         * it was already acquired. Idempotent.
          */
         private void discard(LockAcquisition acquisition, CompletableFuture<Optional<QueuedHold>> held) {
             acquisition.outcome.cancel(false);
@@ -217,7 +217,10 @@ public final class LockManager {
             });
         }
 
-        /** Aborts an acquisition after an error. The caller gets no hold, so the claim's key must be deleted. */
+        /**
+         * Aborts an acquisition after an error. If the lock was already acquired, its key is deleted, because the
+         * caller will never release it.
+         */
         private void abort(LockAcquisition acquisition) {
             acquisition.outcome.complete(Optional.empty());
             if (!acquisition.outcome.isCompletedExceptionally()

@@ -80,8 +80,8 @@ final class LockOwnerResolver {
     }
 
     /**
-     * Describes the holder of a ShedLock key. The value begins with the host name. The lease is never renewed, and each
-     * put creates a new one, so its age gives the start time of a key that was put once.
+     * Describes the holder of a ShedLock key, whose value begins with the holder's host name. ShedLock's leases are
+     * never renewed, so if the key was written only once, the age of its lease tells when the lock was acquired.
      */
     private CompletableFuture<Contender> task(KeyValue entry) {
         CompletableFuture<Optional<Instant>> since = entry.version() > 1

@@ -10,17 +10,15 @@ import java.util.function.Supplier;
 
 /**
  * Limits the number of lock requests in flight, and queues the rest in order. Otherwise thousands of waiters that
- * arrive or leave together would exhaust the process's quota, and the application's other requests would be refused.
- * The queue holds at most one request per claim. Thread-safe.
+ * arrive or leave together would exhaust the process's limit on pending requests, and the application's other requests
+ * would be refused. The queue holds at most one request per waiter or holder. Thread-safe.
  */
 final class LockRequestThrottle {
     private static final int MAX_RUNNING = 1024;
 
     private final StoreStepScheduler scheduler;
 
-    /**
-     * The requests in flight. Guarded by {@code this}, like {@link #waiting}, which is empty unless this set is full.
-     */
+    /** The requests in flight. Guarded by {@code this}, like {@link #waiting}. */
     private final Set<Call> running = new HashSet<>();
 
     private final Set<Call> waiting = new LinkedHashSet<>();
@@ -29,7 +27,7 @@ final class LockRequestThrottle {
         this.scheduler = scheduler;
     }
 
-    /** Sends a request at most once, either immediately or when a slot becomes free. */
+    /** Sends a request immediately, or queues it if the maximum number of requests is already in flight. */
     CompletableFuture<Reply> send(Supplier<CompletableFuture<Reply>> request) {
         Call call = new Call(request);
         scheduler.whenDone(call.reply, () -> leave(call));

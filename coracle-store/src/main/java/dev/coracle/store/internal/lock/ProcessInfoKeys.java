@@ -10,12 +10,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The format of the keys in which a process publishes its name and the start times of its holds. The keys are attached
- * to its lease and contain no {@code /}, so they are not in any lock's queue.
+ * The format of the keys in which a process publishes its name and the times at which it acquired its locks. The keys
+ * are attached to the process's lease. They contain no {@code /}, so they cannot be mistaken for keys in a lock's
+ * queue.
  *
- * <p>{@code coracle:process:LEASE} holds the name. {@code coracle:process:LEASE:GROUP} holds a line
- * {@code TOKEN=MILLIS} for each hold whose token divided by 256 is {@code GROUP}. Stale lines are harmless, since
- * tokens are never reused.
+ * <p>The key {@code coracle:process:LEASE} stores the name. The key {@code coracle:process:LEASE:GROUP} stores a line
+ * {@code TOKEN=MILLIS} for each held lock whose fencing token divided by 256 is {@code GROUP}. Stale lines are
+ * harmless, since tokens are never reused.
  */
 final class ProcessInfoKeys {
     static final String PREFIX = KeyNames.PROCESSES;

@@ -25,15 +25,18 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes the {@link ProcessInfoKeys} of one lease: the process's name and the start times of its holds. These keys never
- * delay or fail a lock. The name is written with the lease's first claim, and the times are written in the background,
- * only for holds that last.
+ * Writes the informational keys ({@link ProcessInfoKeys}) that show a process's name and when it acquired its locks.
+ * Writing them never delays or fails a lock. The name is written together with the lease's first lock key. The
+ * acquisition times are written in the background, and are omitted for locks that are held only briefly.
  */
 final class ProcessInfoPublisher {
     private static final long MIN_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The maximum number of time keys per write. Together with the name key, they fill a transaction. */
+    /**
+     * The maximum number of keys with acquisition times per write. This is one less than a transaction's limit, to
+     * leave room for the key that stores the process's name.
+     */
     private static final int MAX_GROUPS = 127;
 
     private final long lease;
@@ -41,7 +44,7 @@ final class ProcessInfoPublisher {
     private final StoreRequestSender requests;
     private final StoreStepScheduler scheduler;
 
-    /** Whether the name key has been written or is being written. */
+    /** Whether the key that stores the process's name has been written or is being written. */
     private final AtomicBoolean named = new AtomicBoolean();
 
     /**
@@ -50,12 +53,15 @@ final class ProcessInfoPublisher {
      */
     private volatile boolean crowded;
 
-    /** Whether somebody has deleted the name key, and therefore probably the time keys too. */
+    /**
+     * Whether somebody has deleted the key that stores the process's name. If so, the keys with its lock acquisition
+     * times were probably deleted too.
+     */
     private volatile boolean erased;
 
     /**
-     * The tokens written so far, for each token group whose key may exist. Accessed by a tick and then by its response,
-     * never concurrently.
+     * The fencing tokens whose acquisition times have been written, grouped by the key that stores them. No locking is
+     * needed, because only one write is in progress at a time.
      */
     private final Map<Long, Set<Long>> written = new TreeMap<>();
 
@@ -73,7 +79,8 @@ final class ProcessInfoPublisher {
     }
 
     /**
-     * Runs a claim's transaction. If the name key is still missing and the store has space, appends a put of that key.
+     * Runs the transaction that adds a key to a lock's queue. If the process's name has not been written yet and the
+     * store has space, the same transaction also writes the name.
      */
     CompletableFuture<Reply> writeWithName(Op.Txn txn, Duration timeout) {
         if (crowded || !named.compareAndSet(false, true)) {
@@ -118,7 +125,7 @@ final class ProcessInfoPublisher {
         }
     }
 
-    /** Records that the name key was not found in the store. */
+    /** Records that the key with the process's name was not found in the store. */
     void onMissing() {
         erased = true;
     }

@@ -20,7 +20,7 @@ final class ProcessLease {
     static final String ERROR = "an error in this process has left a key on its lease in doubt";
     private static final String NOT_RENEWED = "its lease was not renewed in time";
 
-    /** A claim that holds its lock, with the start of the hold by the wall clock and by the monotonic clock. */
+    /** A held lock, with the time of its acquisition by the wall clock and by the monotonic clock. */
     record Held(LockClaim claim, long token, long sinceMillis, long sinceNanos) {}
 
     final long id;
@@ -37,10 +37,13 @@ final class ProcessLease {
 
     private long lastUsedNanos;
 
-    /** The claims on this lease. A claim is removed when it is withdrawn, or notified that the lease was abandoned. */
+    /**
+     * The lock holders and waiters that use this lease. Each is removed when it gives up its key, or when it is
+     * notified that the lease was abandoned.
+     */
     private final Set<LockClaim> claims = new LinkedHashSet<>();
 
-    /** The claims that hold their locks. Every key is also in {@link #claims}. */
+    /** The lock holders that use this lease. Each of them is also in {@link #claims}. */
     private final Map<LockClaim, Held> holds = new LinkedHashMap<>();
 
     ProcessLease(Reply.OfLease granted, long sentNanos, ProcessInfoPublisher presence, Clock clock) {
@@ -72,12 +75,15 @@ final class ProcessLease {
         }
     }
 
-    /** Adds a claim, unless the lease is no longer valid. */
+    /** Registers a lock waiter with this lease. Returns false if the lease is no longer valid. */
     synchronized boolean maybeAdd(LockClaim claim) {
         return isValid() && claims.add(claim);
     }
 
-    /** Records that a claim has acquired its lock, unless the claim has been removed in the meantime. */
+    /**
+     * Records that a waiter has acquired its lock. Does nothing if the waiter has been removed from this lease in the
+     * meantime.
+     */
     synchronized void onHeld(LockClaim claim, long token) {
         if (claims.contains(claim)) {
             holds.put(claim, new Held(claim, token, clock.timeMillis(), clock.nanoTime()));
@@ -98,7 +104,7 @@ final class ProcessLease {
         lastUsedNanos = clock.nanoTime();
     }
 
-    /** Abandons the lease if it has had no claims for the given time. */
+    /** Abandons the lease if no lock holder or waiter has used it for the given time. */
     synchronized void abandonIfUnused(long nanos) {
         if (claims.isEmpty() && clock.nanoTime() - lastUsedNanos > nanos) {
             invalidate("its lease was no longer used");
@@ -106,8 +112,8 @@ final class ProcessLease {
     }
 
     /**
-     * Invalidates the lease permanently, without allocating memory. The next call of {@link #abandon} notifies the
-     * claims.
+     * Invalidates the lease permanently, without allocating memory. Its lock holders and waiters are not notified until
+     * {@link #abandon} is called.
      */
     synchronized void invalidate(String reason) {
         if (abandoned == null) {
@@ -121,8 +127,8 @@ final class ProcessLease {
     }
 
     /**
-     * Invalidates the lease permanently and notifies its claims. The lease is no longer renewed, so it expires in the
-     * cluster. If this method throws, the next call notifies the remaining claims.
+     * Invalidates the lease permanently, and notifies its lock holders and waiters. The lease is no longer renewed, so
+     * it expires in the cluster. If this method throws, the next call sends the remaining notifications.
      */
     void abandon(String reason) {
         invalidate(reason);

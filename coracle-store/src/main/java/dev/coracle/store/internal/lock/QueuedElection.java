@@ -76,7 +76,10 @@ final class QueuedElection implements Election {
         }
     }
 
-    /** Runs the task and releases the hold. Returns whether this process was still the leader when the task ended. */
+    /**
+     * Runs the task, and then gives up the leadership. Returns whether this process was still the leader when the task
+     * ended.
+     */
     private static boolean runOnce(QueuedHold hold, Task task) throws InterruptedException {
         boolean held;
         try {
@@ -92,7 +95,9 @@ final class QueuedElection implements Election {
         return held;
     }
 
-    /** Runs the task, and interrupts it if the hold is lost. That interrupt is cleared before this method returns. */
+    /**
+     * Runs the task, and interrupts it if the leadership is lost. That interrupt is cleared before this method returns.
+     */
     @SuppressWarnings("InterruptedInCatchBlock") // The rethrown exception replaces the interrupt flag.
     private static void runInterruptibly(QueuedHold hold, Task task) throws InterruptedException {
         Interrupter interrupter = new Interrupter();
@@ -102,8 +107,8 @@ final class QueuedElection implements Election {
             task.run(hold);
         } catch (InterruptedException e) {
             taken = true;
-            // Rethrow unless the only interrupt was for the lost hold. A flag that is set again means a second
-            // interrupt.
+            // Swallow the exception only if this class interrupted the task because the leadership was lost. If the
+            // interrupt flag is set again, somebody else has interrupted the thread too.
             if (!interrupter.disarm() || Thread.interrupted()) {
                 throw e;
             }

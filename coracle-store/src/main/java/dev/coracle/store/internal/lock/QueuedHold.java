@@ -15,9 +15,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Implements {@link Hold} for a claim that has reached the front of its queue. */
+/**
+ * Implements {@link Hold}, the handle of an acquired lock, for a key that has reached the front of the lock's queue.
+ */
 final class QueuedHold implements Hold {
-    /** The interval at which a release checks its deadline. One long timer task would keep the hold in memory. */
+    /**
+     * The interval at which a pending release checks its deadline. The deadline is polled because one long timer task
+     * would keep this object in memory.
+     */
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final String FOUND_DELETED = "its key was deleted, or its lease was revoked";
@@ -34,8 +39,8 @@ final class QueuedHold implements Hold {
     private final CompletableFuture<Optional<String>> end = new CompletableFuture<>();
 
     /**
-     * Completes with the reason if the hold is lost, even if only the release reveals the loss. Otherwise it never
-     * completes.
+     * Completes with the reason if the lock is lost, even if the loss is discovered only during the release. It never
+     * completes after a normal release.
      */
     private final CompletableFuture<String> loss = new CompletableFuture<>();
 

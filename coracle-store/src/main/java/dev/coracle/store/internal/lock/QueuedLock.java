@@ -18,8 +18,8 @@ final class QueuedLock implements FencedLock {
     private final ReentrantHoldCounts threads;
 
     /**
-     * The key range of the other half of a read-write lock, or null for a plain lock. A thread that has locked both
-     * halves has a single hold, the writer's.
+     * For a read lock, the key range of the matching write lock, and vice versa. Null for a plain lock. A thread that
+     * has locked both the write lock and the read lock has only a writer's key in the store.
      */
     private final @Nullable Span otherHalf;
 

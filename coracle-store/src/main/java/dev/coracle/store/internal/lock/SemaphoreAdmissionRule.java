@@ -32,14 +32,15 @@ import java.util.function.Consumer;
  */
 final class SemaphoreAdmissionRule implements LockAdmissionRule {
     /**
-     * The value that marks a waiter's key as one that other waiters may exchange. Older versions leave the value empty,
-     * and treat a missing key as a lost place in the queue.
+     * The value of a waiter's key that allows another waiter to grant it a permit, by replacing that key with a
+     * holder's key. Older versions leave the value empty, because they would treat the removal of their waiting key as
+     * losing their place in the queue.
      */
     static final ByteString EXCHANGEABLE = ByteString.copyFromUtf8("1");
 
     /**
-     * The maximum number of waiters that the first waiter admits, including itself. The next first waiter admits the
-     * rest.
+     * The maximum number of waiters to which the first waiter in the queue grants permits, including itself. The waiter
+     * that becomes first afterward grants any remaining permits.
      */
     private static final int MAX_GROUP = 256;
 
@@ -94,9 +95,9 @@ final class SemaphoreAdmissionRule implements LockAdmissionRule {
     }
 
     /**
-     * Checks whether a permit appears to be free. A transaction cannot count keys in a condition, so a call that finds
-     * no permit must withdraw its key. Without this check, a stream of such short-lived keys would block each other
-     * from free permits.
+     * Checks whether a permit appears to be free, before a call with a zero timeout writes its key. Such a call must
+     * delete its key again if it finds no free permit. Without this check, many such short-lived keys could keep each
+     * other from acquiring free permits.
      */
     @Override
     public CompletableFuture<Boolean> mayBeFree() {
@@ -181,7 +182,8 @@ final class SemaphoreAdmissionRule implements LockAdmissionRule {
     }
 
     /**
-     * Exchanges another waiter's key. The result is ignored, because a remaining waiter admits itself once it is first.
+     * Grants a permit to another waiter by replacing its waiting key with a holder's key. A failure is ignored, because
+     * that waiter then takes a permit itself once it is first in the queue.
      */
     private void admitOther(KeyValue waiter) {
         Op.Txn exchange = Op.when(Compare.createRevision(Span.of(waiter.key()), waiter.createRevision()))
@@ -196,8 +198,8 @@ final class SemaphoreAdmissionRule implements LockAdmissionRule {
         private final LockClaim claim;
 
         /**
-         * A transaction whose condition is that the waiter's key exists, so it is safe to run twice or after the claim
-         * was withdrawn.
+         * The base transaction for this waiter's requests. Its condition is that the waiter's key still exists, so it
+         * is safe to run twice or after the waiter has given up.
          */
         private final Op.Txn whileWaiting;
 
@@ -224,8 +226,8 @@ final class SemaphoreAdmissionRule implements LockAdmissionRule {
         }
 
         /**
-         * Admits this waiter and the next ones, up to the given number. The waiters are listed in a separate read,
-         * because listing scans the whole queue.
+         * Grants permits to this waiter and to those behind it, up to the given total. The waiters are listed only now,
+         * in a separate read, because listing them scans the whole queue.
          */
         private void takeWithOthers(long room) {
             Op.Get oldest =
@@ -261,8 +263,8 @@ final class SemaphoreAdmissionRule implements LockAdmissionRule {
                 } else if (ran.result().succeeded()) {
                     stillWaiting.accept(ran.result());
                 } else {
-                    // The key may have been exchanged by another waiter, or by an earlier attempt whose response was
-                    // lost.
+                    // The waiting key is gone, so check for a holder's key. Another waiter, or an earlier attempt whose
+                    // response was lost, may have created it.
                     token.complete(((Result.Get) ran.result().results().get(0))
                             .first()
                             .map(held -> OptionalLong.of(held.createRevision()))

@@ -22,12 +22,15 @@ public final class ChangeFeed {
     private static final long KEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int MAX_KEPT = 16;
 
-    /** The maximum heap usage of the kept states, not counting the latest of them. */
+    /**
+     * The maximum heap usage of the states that are retained from before recent compactions. The most recently retained
+     * state does not count toward this limit.
+     */
     private static final long MAX_KEPT_BYTES = 4 << 20;
 
     /**
-     * The maximum number of events that {@link #await} checks. It holds the lock meanwhile, which may block the applier
-     * thread.
+     * The maximum number of past events that {@link #await} examines. The limit exists because that method holds this
+     * object's lock, which may block the applier thread.
      */
     private static final int MAX_COMPARED = 1024;
 
@@ -37,7 +40,7 @@ public final class ChangeFeed {
     /** The states before the latest compactions, oldest first. Guarded by this, like the fields below. */
     private final Deque<StoreState> kept = new ArrayDeque<>();
 
-    /** The number of kept states that were added since {@link #sweptNanos}. */
+    /** The number of states that have been retained since expired states were last released. */
     private int fresh;
 
     private long sweptNanos;
@@ -58,10 +61,10 @@ public final class ChangeFeed {
     }
 
     /**
-     * Returns a state from which to read a revision's events: a kept state if the revision was just compacted, and
-     * otherwise {@code newest}.
+     * Returns a state from which a watch can read the events of a revision. If the revision was compacted just now,
+     * this is a state retained from before the compaction. Otherwise it is {@code newest}.
      *
-     * @param floor the oldest revision of the history when the watch started; earlier revisions are never served
+     * @param floor the oldest revision that the history had when the watch started; earlier revisions are never served
      */
     public StoreState stateFor(long revision, long floor, StoreState newest) {
         if (revision > newest.history().oldest()) {
@@ -131,7 +134,7 @@ public final class ChangeFeed {
         waiters.replace(next);
     }
 
-    /** Releases the kept states and the queue indexes that have expired. */
+    /** Releases the expired states from before recent compactions, and the unused indexes of lock queues. */
     void sweep(long nowNanos) {
         sweepStates(nowNanos);
         queues.sweep(nowNanos);

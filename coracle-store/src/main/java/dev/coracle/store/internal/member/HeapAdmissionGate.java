@@ -19,12 +19,15 @@ import org.jspecify.annotations.Nullable;
  * if the space is only taken temporarily by the history or by other writes in flight.
  */
 final class HeapAdmissionGate {
-    /** The total cost of the writes that are admitted while some member has not yet been asked for its heap size. */
+    /**
+     * The maximum total heap cost of the writes that are admitted before every member has been asked for its heap size.
+     */
     private static final long UNASKED_BYTES = 16 << 20;
 
     /**
-     * The cost above which a single command is checked against the heaps. Only nested transactions with thousands of
-     * puts exceed it; any other command fits in the heap's reserve.
+     * The heap cost above which a command is checked for whether it alone would exhaust a member's heap. Only nested
+     * transactions with thousands of puts cost this much. Cheaper commands fit in the part of the heap that is kept
+     * free.
      */
     private static final long HUGE_BYTES = 24 << 20;
 
@@ -42,8 +45,8 @@ final class HeapAdmissionGate {
     private long admitted;
 
     /**
-     * The cost of the admitted commands that are not yet applied. It includes lost commands until {@link #settle} is
-     * called.
+     * The total heap cost of the commands that were admitted but are not yet applied. Commands that will never be
+     * committed stay in this total until {@link #settle} is called.
      */
     private long pending;
 
@@ -54,8 +57,8 @@ final class HeapAdmissionGate {
     private long unaskedLimit = Long.MAX_VALUE;
 
     /**
-     * The value of {@link #admitted} after the last "trade": a command in a full store that grows some keys and shrinks
-     * others.
+     * The value of {@link #admitted} just after the last "trade" was admitted. A trade is a command that grows some
+     * keys and shrinks others while the store is full.
      */
     private long lastTrade;
 
@@ -110,11 +113,13 @@ final class HeapAdmissionGate {
         if (growth == StoreState.Growth.NET) {
             throw StoreRefusalPhrase.FULL.exception(StoreFullness.ofHeap(tightest, state));
         }
-        // The heap's reserve covers ordinary compaction steps. Larger old states count only in a single-member cluster.
+        // Old states that snapshots or watches still use are charged only in a single-member cluster, and only beyond
+        // the allowance for ordinary compactions.
         long earlierBytes =
                 tightest.alone() ? Math.max(0, earlier.bytesBeside(state) - 2 * tightest.leastHistoryBytes()) : 0;
         synchronized (this) {
-            // Admit one trade at a time, since concurrent trades could all rely on shrinking the same key.
+            // A "trade" grows some keys and shrinks others. Admit one at a time, since concurrent trades could all rely
+            // on shrinking the same key.
             boolean trades = growth == StoreState.Growth.TRADED;
             if ((trades && admitted - pending < lastTrade)
                     || admitted >= unaskedLimit
@@ -181,8 +186,9 @@ final class HeapAdmissionGate {
     }
 
     /**
-     * Returns whether a write was held back since the last call while other commands, possibly lost, are still pending.
-     * Resets the flag.
+     * Returns whether a write has been delayed for lack of heap since the last call, and some admitted commands are
+     * still not applied. Those commands may have been lost, in which case their cost should be released. Each call
+     * resets the record of delayed writes.
      */
     synchronized boolean takeHeldBack() {
         boolean result = heldBack && pending > 0;

@@ -17,13 +17,16 @@ import dev.coracle.store.internal.model.StoreState;
  *     to the other groups and the shared log.
  */
 record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, boolean hosted) {
-    /** The fixed reserve, in addition to a quarter of the heap, in a cluster with several members. */
+    /**
+     * The fixed amount of heap that the state may not use in a cluster with several members. A further quarter of the
+     * heap is also kept free.
+     */
     private static final long RESERVE_BYTES = 48 << 20;
 
-    /** The minimum reserve of the only member of a cluster. */
+    /** The minimum amount of heap that the state may not use in a single-member cluster. */
     private static final long ALONE_RESERVE_BYTES = 60 << 20;
 
-    /** The most by which the state of a cluster's only member may exceed half of its heap. */
+    /** The maximum number of bytes by which the state may exceed half of the heap in a single-member cluster. */
     private static final long ALONE_EXTRA_BYTES = 36 << 20;
 
     /** The heap that a key's deletion occupies until the history is compacted. */
@@ -44,8 +47,8 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
     }
 
     /**
-     * Returns the value of {@link #usedBytes} at which growth is refused. It stays positive however large the sessions
-     * are, because the sessions of crashed processes remain and deleting keys does not free them.
+     * Returns the value of {@link #usedBytes} at which writes that grow the store are refused. The limit has a positive
+     * minimum, because client sessions reduce it, and deleting keys does not free the sessions of crashed processes.
      */
     long limitBytes() {
         return Math.max(leastHistoryBytes(), stateBytes() - leastHistoryBytes());
@@ -68,7 +71,10 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
         return historyBytes(state) + (cost <= SMALL_BYTES ? leastHistoryBytes() : 0);
     }
 
-    /** Returns how much locks may add beyond the limit. This space comes out of the reserve. */
+    /**
+     * Returns the number of bytes that lock keys may still add after the store has reached its heap limit. This space
+     * is taken from the part of the heap that is normally kept free.
+     */
     long lockRoomBytes() {
         return ownBytes() / 128;
     }

@@ -25,8 +25,9 @@ final class HeapBudgetMonitor {
     private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The shorter polling interval, used while some member has not been asked, or after {@link #URGENT_BYTES} of
-     * writes, since a member may just have started.
+     * The shorter interval at which the members are asked for their heap sizes. It applies while some member has not
+     * been asked yet. It also applies after {@link #URGENT_BYTES} of writes, because a member with a smaller heap may
+     * just have started.
      */
     private static final long URGENT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 

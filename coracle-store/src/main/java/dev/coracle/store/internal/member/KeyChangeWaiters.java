@@ -42,7 +42,7 @@ final class KeyChangeWaiters {
 
     private final Set<Wait> all = new LinkedHashSet<>();
 
-    /** The waits in {@link #all}, indexed by key range. */
+    /** All registered waits, indexed by key range. */
     private SpanIntervalTree<Wait> bySpan = new SpanIntervalTree<>();
 
     private long nextId;

@@ -21,9 +21,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks when leases are due to expire, from the time at which this member applied each lease's last command. That is
- * after the holder sent the command, so at least as much time has passed for the holder. None of this state is
- * replicated. Thread-safe.
+ * Tracks when leases are due to expire. Each lease is timed from the moment at which this member applied the lease's
+ * last command. The holder sent that command earlier, so the lease never expires sooner than the holder expects. None
+ * of this state is replicated. Thread-safe.
  */
 final class LeaseTimer {
     /**
@@ -47,8 +47,8 @@ final class LeaseTimer {
     static final int MAX_BATCH = 1000;
 
     /**
-     * The priority of leases that are due at the same time, so that a mass expiry of entries does not delay the release
-     * of locks.
+     * The order in which leases expire if several are due. Leases of locks come first, so that a mass expiry of keys
+     * with a TTL does not delay the release of locks.
      */
     private enum Rank {
         /** The lease has had a key in a lock's queue. */
@@ -94,8 +94,8 @@ final class LeaseTimer {
     }
 
     /**
-     * Updates the timers of the leases that a command has renewed, aged or ended, and prioritizes those with which it
-     * joined a lock's queue.
+     * Updates the timers of the given leases after a command has changed them. If the command added a key to a lock's
+     * queue, that key's lease is given priority for expiry.
      */
     void note(StoreState state, List<Long> ids) {
         ids.forEach(id -> note(id, state.leases().get(id)));
@@ -147,7 +147,7 @@ final class LeaseTimer {
     }
 
     private void add(Note note) {
-        Long id = note.id; // Box first, in case it fails.
+        Long id = note.id; // The ID is boxed before any collection is changed, because boxing can run out of memory.
         ranked(note.rank).add(note);
         notes.put(id, note);
     }

@@ -39,13 +39,19 @@ final class LocalQueryRouter {
     private final StoreStateMachine machine;
     private final World world;
 
-    /** The long polls that are waiting on the local state. Empty while {@link #behind}. Guarded by itself. */
+    /**
+     * The long polls that are waiting on the local member's state. The set is empty while the member is lagging.
+     * Guarded by the set itself.
+     */
     private final Set<CompletableFuture<Reply>> polls = new LinkedHashSet<>();
 
     /** Whether the member is lagging. Written by the ticker thread, while it holds the lock on {@link #polls}. */
     private volatile boolean behind;
 
-    /** Whether a local read has timed out, or {@link #isBehind} was called, since the last probe started. */
+    /**
+     * Whether another check for lag is needed, because a local read has timed out or {@link #isBehind} was called since
+     * the last check started.
+     */
     private volatile boolean doubted;
 
     /** The current probe, or null. Used only on the ticker thread. */
@@ -102,9 +108,9 @@ final class LocalQueryRouter {
         }
     }
 
-    @SuppressWarnings("CollectionUndefinedEquality") // The identity of the future is meant.
+    @SuppressWarnings("CollectionUndefinedEquality") // The futures are deliberately compared by identity.
     private void forget(CompletableFuture<Reply> answer) {
-        // Cancel the poll, to free its slot.
+        // Cancel the poll, so that it no longer counts toward the member's limit on waiting polls.
         answer.cancel(false);
         synchronized (polls) {
             polls.remove(answer);

@@ -9,8 +9,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Limits the writes that this member's own process has in flight. A follower's {@link HeapAdmissionGate} does not check them,
- * but their copies use its heap, and no gate checks them later if it is elected while they wait. Thread-safe.
+ * Limits the writes that this member's own process has in flight. On a follower, {@link HeapAdmissionGate} does not
+ * check these writes, although they use the follower's heap. If the follower becomes the leader while they are waiting,
+ * they even enter the log unchecked. Thread-safe.
  */
 final class LocalWriteLimiter {
     private final HeapAdmissionGate gate;

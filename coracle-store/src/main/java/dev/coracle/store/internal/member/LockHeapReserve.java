@@ -7,9 +7,9 @@ import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreState;
 
 /**
- * A limited reserve beyond the heap limit, which keeps locks working while other writes are refused. Usage counts from
- * when this member first finds the store over the limit, so the reserve also exists if an older version let the store
- * grow far beyond it. Thread-safe.
+ * A small amount of extra heap that keeps locks working while the store is full and other writes are refused. Its usage
+ * is measured from the moment at which this member first finds the store over its heap limit. It is therefore available
+ * even if an older version let the store grow far beyond that limit. Thread-safe.
  */
 final class LockHeapReserve {
     private static final ByteString PROCESSES = ByteString.copyFromUtf8(KeyNames.PROCESSES);
@@ -37,8 +37,8 @@ final class LockHeapReserve {
     }
 
     /**
-     * Charges an applied lock command to the reserve, or credits a deletion. Other data that was admitted below the
-     * limit is not charged.
+     * Updates the usage of the heap reserve for locks after a command was applied. While the store is over its heap
+     * limit, lock commands increase the usage and deletions decrease it. Other writes do not affect it.
      */
     void applied(Request request, StoreState before, StoreState after) {
         long growth = after.live().atMost() - before.live().atMost();

@@ -114,7 +114,8 @@ public final class LockQueueIndex {
     private Order orderAt(RevisionHistory history, long revision, Span queue, Collection<KeyValue> entries) {
         Order order = orders.remove(queue);
         indexedKeys -= order == null ? 0 : order.places.size();
-        // Use the latest history if another thread has advanced the index beyond the caller's history.
+        // If another thread has advanced the index beyond the caller's history, use the latest history, which has the
+        // events in between.
         if (order == null
                 || !move(order, order.revision > history.newest() ? newest.get() : history, revision, queue)) {
             order = new Order();
@@ -135,8 +136,8 @@ public final class LockQueueIndex {
     }
 
     /**
-     * Updates an index to the target revision. Returns false, leaving the index unusable, if the events are compacted
-     * or a new sort is cheaper.
+     * Updates a queue's index to the target revision. Returns false if the necessary events have been compacted, or if
+     * sorting the queue again is cheaper. The caller must then discard the index.
      */
     private boolean move(Order order, RevisionHistory history, long target, Span queue) {
         long low = Math.min(order.revision, target);

@@ -50,7 +50,7 @@ final class QueryWorker {
     private boolean closed;
 
     /**
-     * Creates a lane and its worker thread.
+     * Creates a query worker and its thread.
      *
      * @param kind a plural noun for the queries, used in the thread's name and in error messages
      */
@@ -73,9 +73,9 @@ final class QueryWorker {
     }
 
     /**
-     * Starts a query on the worker thread. Canceling the returned future frees the query's slots.
+     * Starts a query on the worker thread. The caller can abort the query by canceling the returned future.
      *
-     * @param places the number of slots that the query takes while it waits for a change
+     * @param places how much the query counts toward the limit on waiting queries while it waits for a key change
      */
     CompletableFuture<Reply> begin(Duration timeLeft, int places, Consumer<PendingQuery> work) {
         if (queued.get() >= MAX_QUEUED) {
@@ -161,7 +161,10 @@ final class QueryWorker {
 
         private final int places;
 
-        /** The current wait, or null. The query occupies its slots while this is set. Guarded by the lane. */
+        /**
+         * The query's current wait for a key change, or null. While it is set, the query counts toward the limit on
+         * waiting queries. Guarded by the enclosing worker.
+         */
         private KeyChangeWaiters.@Nullable Wait wait;
 
         private PendingQuery(long number, Duration timeLeft, int places) {
@@ -226,11 +229,11 @@ final class QueryWorker {
         }
 
         /**
-         * Waits for a change in the given key ranges, or replies {@code nothingYet} if the waiting time is over. Must
-         * be called on the worker thread, the only one that takes slots.
+         * Waits for a change in the given key ranges, or replies {@code nothingYet} if the query has no waiting time
+         * left. Must be called on the worker thread.
          *
          * @return false if {@code seen} is no longer the latest state
-         * @throws StoreException if the lane has no free slots
+         * @throws StoreException if the limit on waiting queries has been reached
          */
         boolean maybeWait(StoreState seen, List<Span> spans, Reply nothingYet, KeyChangeWaiters.Listener again) {
             if (now() >= waitEndNanos) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class RetainedStateTracker {
     private final ChangeFeed feed;
 
-    /** The state that is being written to a snapshot, or null. A member pins only one state at a time. */
+    /** The state that is being written to a snapshot, or null. A member writes only one snapshot at a time. */
     private volatile @Nullable StoreState pinned;
 
     /** The oldest revision that the history had before the latest compaction. */

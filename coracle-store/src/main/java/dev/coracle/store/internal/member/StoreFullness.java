@@ -64,7 +64,8 @@ record StoreFullness(StoreState state, @Nullable HeapBudget tightest, boolean li
         if (tightest.usedBytes(state) >= NEARLY * tightest.limitBytes()) {
             warnings.add((isHeapFull() ? StoreRefusalPhrase.FULL.words() : NEARLY_FULL) + ofHeap(tightest, state));
         } else if (limit != StoreLimits.DEFAULTS.liveBytes() && limit > tightest.limitBytes()) {
-            // Do not warn about the default limit, which is only logged: a small store on a small heap is fine.
+            // A heap that is too small for the default size limit is only logged, and is not reported as a warning,
+            // because a small store on a small heap is fine.
             warnings.add(ofLimit(tightest, limit));
         }
         return warnings;

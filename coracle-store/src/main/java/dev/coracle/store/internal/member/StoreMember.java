@@ -69,8 +69,8 @@ public final class StoreMember implements StoreConnection {
     }
 
     /**
-     * Returns a copy of the world that uses reserved threads, so that the store's futures never wait behind the
-     * application's callbacks.
+     * Returns a copy of the runtime environment whose threads are reserved for the store, so that the store's futures
+     * never wait behind the application's callbacks.
      */
     public static World reserved(World world) {
         return new World(

@@ -77,8 +77,8 @@ public final class StoreQueryHandler {
     }
 
     /**
-     * Returns whether a transaction only checks single keys for existence. Lock holds are verified this way, and could
-     * be lost if that waited behind slow reads.
+     * Returns whether a transaction only checks whether single keys exist. Processes verify their locks with such
+     * transactions, and could lose the locks if the transactions had to wait behind slow reads.
      */
     private static boolean onlyFindsKeys(Op.Txn txn) {
         return txn.conditions().isEmpty()
@@ -110,7 +110,8 @@ public final class StoreQueryHandler {
     private void awaitTurn(StoreState first, Request.AwaitTurn turn, QueryWorker.PendingQuery answer) {
         for (StoreState state = first; ; state = waiters.state()) {
             List<Span> spans = new ArrayList<>(List.of(Span.of(turn.key())));
-            // Decide only after this member has applied the put. Until then, a missing key has not been deleted.
+            // Decide only after this member has applied the write that created the waiter's key. Before that, a missing
+            // key does not mean that the key was deleted.
             if (state.revision() >= turn.createRevision()) {
                 KeyValue own = state.keys().get(turn.key());
                 KeyValue before = queues.before(state.history(), state.revision(), turn.queue(), turn.createRevision());
@@ -135,7 +136,8 @@ public final class StoreQueryHandler {
             Request.Cursor next = changes.next();
             // Reply when a partly sent revision is complete, because the watch buffers its events until then.
             boolean endsRevision = cursor.skip() > 0 && next.revision() > cursor.revision();
-            // Report a large advance of the cursor before waiting, because the wait may be refused.
+            // If the cursor has advanced far, reply now instead of waiting. The wait might be refused, and the watch
+            // would then lose this progress.
             boolean hasComeFar = next.revision() - from.revision() > farRevisions(state.history());
             if (!changes.events().isEmpty() || next.revision() <= state.revision() || endsRevision || hasComeFar) {
                 answer.complete(changes);
@@ -156,8 +158,9 @@ public final class StoreQueryHandler {
     }
 
     /**
-     * Returns how many revisions a watch's cursor may lag before a reply advances it. Once compaction has begun, that
-     * must be well within the retained history.
+     * Returns the number of irrelevant revisions after which a watch gets an empty reply that advances its cursor. If
+     * the history is being compacted, this is at most a quarter of the history, so that the cursor stays ahead of
+     * compaction.
      */
     private static long farRevisions(RevisionHistory history) {
         return history.compacted() == 0

@@ -36,8 +36,8 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, R
     private final HeapAdmissionGate gate;
 
     /**
-     * The latest state. The applier thread sets it after updating the waiters, so they have the right cluster ID once
-     * the machine is ready.
+     * The latest state. The applier thread sets this field after it has updated the waiting queries, so that they
+     * already know the cluster ID when the store becomes ready.
      */
     private volatile StoreState state = StoreState.empty();
 
@@ -116,8 +116,9 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, R
     }
 
     /**
-     * Returns whether the state has this cluster's ID, so that requests can be served. Until its {@link Request.Begin},
-     * a restored cluster would reuse revisions.
+     * Returns whether the state has this cluster's ID, so that requests can be served. A cluster that was restored from
+     * a backup is not ready until it has applied a {@link Request.Begin}, because it would otherwise reuse revision
+     * numbers.
      */
     public boolean isReady() {
         long cluster = clusterId;
@@ -140,8 +141,8 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, R
     }
 
     /**
-     * Returns the part of a request that this version applies. A leader at a lower format level logs requests with
-     * unknown fields and applies the known part, so every other member must do the same.
+     * Returns the request to apply for a log entry that may have fields unknown to this version. A leader with an older
+     * log format accepts such a request and ignores the unknown fields, so every other member must ignore them too.
      */
     private static Request applicable(Request request, EntryInfo entry) {
         if (!(request instanceof Request.Partial partial)) {

@@ -37,7 +37,10 @@ final class EventIndex {
         byKey.sort(Comparator.comparing(EventIndex::key, Span.ORDER));
     }
 
-    /** Returns the positions in the block of the revisions that are known to have no event in the key range. */
+    /**
+     * Returns a bit set with one bit per revision of this block. A set bit means that the revision certainly has no
+     * event in the key range.
+     */
     BitSet untouched(Span span) {
         BitSet untouched = new BitSet(REVISIONS);
         untouched.set(0, REVISIONS, !byKey.isEmpty());

@@ -10,12 +10,15 @@ import java.util.List;
  * thread-safe.
  */
 public final class EventScan {
-    /** A watch that lags by at most this many revisions does not use the block index, which then need not be built. */
+    /**
+     * The lag, in revisions, up to which a watch examines the events directly. This avoids building an
+     * {@link EventIndex} for watches that are nearly up to date.
+     */
     private static final int NEAR_REVISIONS = 32;
 
     /**
-     * A revision with more events than this gets its own index, since its block may be incomplete or too large to
-     * index.
+     * The number of events above which a single revision gets its own {@link EventIndex}. The index of the surrounding
+     * block of revisions may not help, because that block may be incomplete or too large to index.
      */
     private static final int FEW_EVENTS = 16;
 

@@ -35,8 +35,8 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     private static final HeapFootprint NODE = objects(160, 272);
 
     /**
-     * The size of a node's key and hint arrays, which it shares with its previous version unless keys are added or
-     * removed.
+     * The size of a tree node's arrays of keys and search hints. Successive versions of a node share these arrays
+     * unless keys are added or removed.
      */
     private static final HeapFootprint NODE_KEYS = objects(352, 448);
 
@@ -49,8 +49,8 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     private static final HeapFootprint EVENT = objects(36, 56);
 
     /**
-     * The size of a revision, including its slot in the history. Few revisions also have an event list or a
-     * {@link Keyspace}.
+     * The size of one revision in the history, excluding the event list and the {@link Keyspace} that only a few
+     * revisions have.
      */
     private static final HeapFootprint REVISION = objects(72, 96);
 
@@ -94,11 +94,11 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     }
 
     /**
-     * Returns the size that a revision adds to the history: its events, the entries that they replace, and the paths to
-     * those entries in the previous tree. The paths count although few revisions keep a tree, because reads can
-     * recreate that many nodes.
+     * Returns the heap size that a revision adds to the history. This includes its events, the entries that they
+     * replace, and the old tree nodes on the paths to those entries. Most revisions do not keep their old tree, but the
+     * nodes are counted anyway, because reads of old revisions can recreate them.
      *
-     * @param keysBefore the number of keys in the previous tree
+     * @param keysBefore the number of keys before the revision
      */
     static HeapFootprint ofRevision(List<Event> events, int keysBefore) {
         HeapFootprint sum = REVISION.plus(ofPaths(events, keysBefore));
@@ -132,8 +132,8 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     }
 
     /**
-     * Returns the size of the tree paths that the events copy. All events between two kept trees share the copied
-     * nodes.
+     * Returns the size of the tree nodes that are copied when the events are applied. The history retains a tree only
+     * for some revisions, so all events between two such revisions share the cost of the copied nodes.
      */
     private static HeapFootprint ofPaths(List<Event> events, int keys) {
         long sharing = Math.max(events.size(), RevisionHistory.EVENTS_PER_DERIVED_TREE);

@@ -146,7 +146,7 @@ final class KeyTree {
         return splice(first, first + 2, joined.items.length > MAX_ITEMS ? joined.split() : parentOf(joined));
     }
 
-    @SuppressWarnings("ReferenceEquality") // An equal array is replaced too, since only its entry pays for its memory.
+    @SuppressWarnings("ReferenceEquality") // Replace even an equal array, which the heap estimate no longer counts.
     private KeyTree replace(int place, byte[] key, Object item, int newSize) {
         Object[] newItems = items.clone();
         newItems[place] = item;

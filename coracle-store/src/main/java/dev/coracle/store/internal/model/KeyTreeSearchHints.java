@@ -31,8 +31,8 @@ final class KeyTreeSearchHints {
     }
 
     /**
-     * Returns the hints after the key at {@code place} was inserted or removed. Reads the other keys only if the prefix
-     * may change.
+     * Returns a node's updated search hints after the key at {@code place} was inserted or removed. The other keys are
+     * read only if their common prefix may have changed.
      */
     static byte[] afterChange(byte[] hints, int countBefore, byte[][] keys, int place) {
         int prefix = hints.length - countBefore * Long.BYTES;

@@ -115,7 +115,8 @@ public final class ReadEvaluator {
     }
 
     private List<KeyValue> sorted(Collection<KeyValue> span, Op.Get get) {
-        // Charge an estimate in advance, because the actual number of comparisons may differ between members' JDKs.
+        // Count an estimated number of comparisons toward the request's work limit, because the actual number may
+        // differ between members' JDKs.
         long comparisons =
                 get.sort() == Op.Get.Sort.VALUE ? Integer.SIZE - Integer.numberOfLeadingZeros(span.size()) : 0;
         if (comparisons == 0) {
@@ -131,7 +132,8 @@ public final class ReadEvaluator {
             case VALUE -> Comparator.comparing(KeyValue::value, Span.ORDER);
         };
         Comparator<KeyValue> order = get.descending() ? ascending.reversed() : ascending;
-        // Take the shortcut only well within the budget: near it, the visiting order decides which refusal is reported.
+        // Skip the full sort only if the request cannot exceed its limit on examined keys. Otherwise the order in which
+        // keys are examined could change which refusal is reported.
         if (get.limit() > 0 && get.limit() < span.size() && visits + span.size() <= MAX_VISITS) {
             return firstPassing(span, get, order.thenComparing(KeyValue::key, Span.ORDER));
         }
@@ -142,9 +144,9 @@ public final class ReadEvaluator {
     }
 
     /**
-     * Returns the first {@code limit + 1} entries that pass the filters, without sorting the rest. The locks of etcd's
-     * clients read their queue this way at each handover. Entries that a sorted scan would have skipped are still
-     * charged as visits.
+     * Returns the first {@code limit + 1} entries that pass the filters, without sorting the rest. This case is
+     * optimized because etcd's clients read a lock's queue this way whenever the lock changes hands. Filtered-out
+     * entries count toward the limit on examined keys just as they would after a full sort.
      */
     private List<KeyValue> firstPassing(Collection<KeyValue> span, Op.Get get, Comparator<KeyValue> order) {
         PriorityQueue<KeyValue> lastFirst = new PriorityQueue<>(order.reversed());

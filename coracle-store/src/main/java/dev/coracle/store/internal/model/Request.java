@@ -15,9 +15,9 @@ public sealed interface Request {
     sealed interface Question extends Request {}
 
     /**
-     * A decoded request that has fields unknown to this version. It is never sent.
+     * A decoded request that has fields unknown to this version. Only the decoder creates it, and it is never sent.
      *
-     * @param known the request without the unknown fields, as release 86047c16 reads it
+     * @param known the request without the unknown fields, which is how older releases read it
      * @param unknown a description of the first unknown field
      */
     record Partial(Request known, String unknown) implements Request {}
@@ -48,8 +48,8 @@ public sealed interface Request {
     record Compact(long revision) implements Command {}
 
     /**
-     * Records the cluster's ID in the state. If the state was restored from another cluster, the revision jumps ahead,
-     * so that none is reused.
+     * Records the cluster's ID in the state. If the state was restored from another cluster, the store's revision jumps
+     * ahead, so that no revision number is reused.
      */
     record Begin(long clusterId) implements Command {}
 

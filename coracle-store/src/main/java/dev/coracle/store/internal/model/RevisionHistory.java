@@ -11,17 +11,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The retained revisions of the store, each with its keys and events. Immutable for readers: all versions share one
- * array, and only the latest version appends to it, beyond the part that the others see.
+ * The retained revisions of the store, each with its keys and events. Instances behave as immutable: successive
+ * histories share one array, and only the latest history appends to it, beyond the part that earlier ones can see.
  *
- * <p>Only a few revisions keep their key tree, because keeping all trees would be most of the garbage collector's work.
- * The other trees are derived from the events on demand. Deriving caches further trees, so each part of the history is
- * derived only once.
+ * <p>Only a few revisions keep their key tree, because keeping every tree would burden the garbage collector. The trees
+ * of the other revisions are rebuilt from the events on demand. Some of the rebuilt trees are cached, so that this work
+ * is not repeated.
  */
 public final class RevisionHistory {
     /**
-     * The size that is charged for an event's objects and tree path, in addition to its bytes. It affects
-     * {@code apply}, so all members must use the same value.
+     * The fixed number of bytes that each event counts toward the history's size limit, in addition to its data. The
+     * limit decides which revisions are dropped, so all members must use the same value.
      */
     private static final int EVENT_OVERHEAD_BYTES = 600;
 
@@ -54,8 +54,9 @@ public final class RevisionHistory {
         final long padding;
 
         /**
-         * The index of the block that starts at this revision, or otherwise of this revision alone. Built on demand;
-         * concurrent readers build equal ones.
+         * The event index that starts at this revision, or null until it is needed. It covers a whole block of
+         * revisions if this revision is the first of a block, and otherwise only this revision. No locking is needed,
+         * because concurrent readers build equal indexes.
          */
         volatile @Nullable EventIndex index;
 
@@ -68,7 +69,7 @@ public final class RevisionHistory {
             padding = sum.padding();
         }
 
-        @SuppressWarnings("unchecked") // See the constructor.
+        @SuppressWarnings("unchecked") // The constructor stores either one Event or a list of them.
         List<Event> events() {
             return events instanceof Event only ? List.of(only) : (List<Event>) events;
         }
@@ -90,7 +91,10 @@ public final class RevisionHistory {
 
     private final Revision[] revisions;
 
-    /** The heap usage of the events of the array's first revision, which have no previous entries. */
+    /**
+     * The heap usage of the events of the first revision in the array. These events are stored without the entries that
+     * they replaced.
+     */
     private final HeapFootprint first;
 
     /** The array index of the oldest revision. */
@@ -163,8 +167,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns the first revision after the oldest whose successors together use at most {@code maxBytes} of heap, or
-     * the newest revision.
+     * Returns the revision to which the history must be compacted so that the later revisions use at most
+     * {@code maxBytes} of heap. The result is later than the oldest revision, unless the history has only one.
      */
     public long firstWithin(long maxBytes, Heap heap) {
         return firstFrom(
@@ -172,8 +176,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns the first revision that survives the writing of another eighth of the history limit. That is the oldest
-     * revision unless the history is nearly full.
+     * Returns the oldest revision that will still be retained after the history has grown by another eighth of its size
+     * limit. Unless the history is nearly full, this is its oldest revision.
      */
     public long firstLasting(long limitBytes) {
         return firstFrom(oldest, revision -> at(newest).total - revision.total <= limitBytes - limitBytes / 8);
@@ -245,8 +249,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Derives a recent revision by undoing events from the current keys. A reader that closely follows the writes thus
-     * caches no trees.
+     * Rebuilds the keys of a recent revision by undoing events, starting from the current keys. This is used for
+     * readers that are only slightly behind, so that they do not cause key trees to be cached.
      */
     private Keyspace undoTo(int place, Span span) {
         Keyspace keys = newestKeys;
@@ -360,8 +364,9 @@ public final class RevisionHistory {
     RevisionHistory compact(long revision) {
         RevisionHistory rest = new RevisionHistory(
                 revisions, first, placeOf(revision), revision, newest, true, newestKeys, eventsSinceTree);
-        // The array still refers to the dropped revisions, so copy it once they exceed an eighth of the rest, or a
-        // sixteenth if no key tree has to be derived for the copy.
+        // The array still refers to the dropped revisions, so copy it once they take too much heap. The threshold is an
+        // eighth of the size of the retained revisions. It is a sixteenth if the new oldest revision has its key tree,
+        // because copying is then cheaper.
         long kept = rest.compactable().atMost();
         long allowed = at(revision).keys == null ? kept / 8 : kept / 16;
         return footprint().atMost() - kept > allowed ? rest.withNewArray() : rest;

@@ -22,8 +22,8 @@ public final class StoreRequestValidator {
     public static final long MAX_TTL_MILLIS = 9_000_000_000_000L;
 
     /**
-     * The maximum size of a stored key. It is below the request limit, because a paged read must be able to send any
-     * key to continue after it.
+     * The maximum size of a stored key. It is smaller than the maximum request size, because a paged read sends the
+     * last key of a page in its request for the next page.
      */
     private static final int MAX_KEY_BYTES = 1 << 20;
 

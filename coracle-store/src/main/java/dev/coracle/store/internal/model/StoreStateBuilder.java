@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.TreePMap;
 
 /**
- * Builds the next state while one request is applied, creating at most one revision. The draft is discarded if the
- * request is refused.
+ * Builds the store's next state while one request is applied, creating at most one revision. The builder is discarded
+ * if the request is refused.
  */
 final class StoreStateBuilder {
     private final StoreState before;
@@ -30,7 +30,7 @@ final class StoreStateBuilder {
     private HeapFootprint live;
 
     /**
-     * Creates a draft that starts from the given state.
+     * Creates a builder that starts from the given state.
      *
      * @param index the log index of the request
      */
@@ -119,7 +119,8 @@ final class StoreStateBuilder {
     }
 
     private Result.Put put(Op.Put put) {
-        // Check the draft's leases, since a lease that a key owned may have ended earlier in this transaction.
+        // Check the updated leases and not those from before the transaction, because an earlier operation may have
+        // ended a lease by removing its last key.
         if (put.lease() != 0 && !leases.containsKey(put.lease())) {
             throw StoreState.leaseNotFound(put.lease());
         }

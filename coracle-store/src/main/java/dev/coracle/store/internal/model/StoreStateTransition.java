@@ -92,7 +92,10 @@ public final class StoreStateTransition {
         timedLeases = joined(timedLeases, draft.timedLeases());
     }
 
-    /** Concatenates two lists, reusing one of them. Most commands have only one draft, and so need no copy. */
+    /**
+     * Concatenates two lists, reusing one of them. Most commands make only one state change, so that the first list is
+     * empty and nothing is copied.
+     */
     private static <T> List<T> joined(List<T> earlier, List<T> next) {
         if (earlier.isEmpty()) {
             return next;
@@ -109,7 +112,8 @@ public final class StoreStateTransition {
 
     private void age(Request.Aging aging) {
         LeaseState lease = state.leases().get(aging.id());
-        // Ignore a stale stamp: a deposed leader's command may arrive after a renewal that it has not seen.
+        // Ignore the elapsed time if the lease has had a later command. A deposed leader's command may be applied after
+        // a renewal that this leader had not seen.
         if (lease == null || lease.stamp() != aging.stamp() || aging.passedMillis() <= 0) {
             return;
         }
@@ -133,8 +137,8 @@ public final class StoreStateTransition {
     private void begin(long clusterId) {
         RevisionHistory history = state.history();
         if (state.clusterId() != 0 && state.clusterId() != clusterId) {
-            // Jump to the time in microseconds. The old cluster may have used later revisions, but not a million per
-            // second.
+            // Set the revision to the current time in microseconds. This exceeds every revision that the old cluster
+            // used after the backup, because it created fewer than a million revisions per second.
             long micros = entry.time().map(time -> time.toEpochMilli() * 1000).orElse(0L);
             history = RevisionHistory.of(Math.max(micros, state.revision() + 1), true, state.keys(), List.of());
         }

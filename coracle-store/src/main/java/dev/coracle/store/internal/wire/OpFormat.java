@@ -168,8 +168,8 @@ public final class OpFormat {
     };
 
     /**
-     * The codec of a condition. Its operands form a protobuf oneof: the last one wins, and is used only if it matches
-     * the target.
+     * The codec of a transaction's condition. The operand fields form a protobuf oneof, so the last one in the input
+     * wins. That operand is used only if it matches the field that the condition compares.
      */
     private static final Codec<Compare> COMPARE = new Codec<>(Presence.IMPLICIT) {
         private static final int FIRST_OPERAND = 4;
@@ -260,8 +260,8 @@ public final class OpFormat {
         }
 
         /**
-         * Adds an element unless the list already exceeds the limit. One extra element is enough for {@link StoreRequestValidator}
-         * to refuse it.
+         * Adds a decoded element unless the list already exceeds the maximum number of operations. Further elements can
+         * be dropped, because one extra element is enough for {@link StoreRequestValidator} to refuse the transaction.
          */
         private static <T> void addUnlessTooMany(List<T> list, T element) {
             if (list.size() <= StoreRequestValidator.MAX_OPERATIONS) {
@@ -297,7 +297,7 @@ public final class OpFormat {
         protected Op read(ProtobufReader in) throws CodecException {
             Op op = null;
             for (int number = in.next(); number != 0; number = in.next()) {
-                // Skip anything nested deeper than this, since Validation refuses it anyway.
+                // Skip operations that are nested too deeply, since StoreRequestValidator refuses the request anyway.
                 switch (depth > StoreRequestValidator.MAX_OPERATIONS ? 0 : number) {
                     case 1 -> op = in.message(GET, "RequestOp.request_range");
                     case 2 -> op = in.message(PUT, "RequestOp.request_put");

@@ -15,7 +15,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 
 /**
- * Encodes replies as {@link StoreMessageEnvelope}s. Client sessions store these bytes, so the meaning of a kind must never change.
+ * Encodes replies as {@link StoreMessageEnvelope}s. Client sessions store the encoded replies, so the number that
+ * identifies a kind of reply must never change its meaning.
  */
 final class ReplyCodec implements Codec<Reply> {
     private static final int REFUSED = 1;
@@ -41,8 +42,9 @@ final class ReplyCodec implements Codec<Reply> {
     }
 
     /**
-     * Encodes the usual reply to a put directly, producing the same bytes as the envelope. This is a fast path: every
-     * member encodes the reply for the client's session, and the envelope would measure and write six nested messages.
+     * Encodes the reply to a simple put by hand, producing the same bytes as the general encoder. This fast path exists
+     * because every member encodes each such reply to store it in the client's session, and the general encoder would
+     * measure and write six nested messages.
      */
     private static byte[] encodePut(long clusterId, long revision) {
         int header = 1 + CodedOutputStream.computeUInt64SizeNoTag(revision);

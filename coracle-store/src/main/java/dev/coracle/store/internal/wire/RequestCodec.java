@@ -11,8 +11,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Encodes requests as {@link StoreMessageEnvelope}s. Logs store these bytes, so the meaning of a kind must never change. See
- * {@link RequestFormatLevels}.
+ * Encodes requests as {@link StoreMessageEnvelope}s. Logs store the encoded requests, so the number that identifies a
+ * kind of request must never change its meaning. See {@link RequestFormatLevels}.
  */
 final class RequestCodec implements Codec.Leveled<Request> {
     static final int WRITE = 1;
@@ -73,7 +73,7 @@ final class RequestCodec implements Codec.Leveled<Request> {
         } else if (command instanceof Request.Compact compact) {
             return new StoreMessageEnvelope(COMPACT, compact.revision());
         } else if (command instanceof Request.Begin begin) {
-            // NB: the framework's SmallRevisions writes and recognizes these bytes too.
+            // The framework's StoreRevisionLimiter also writes and recognizes this encoding, so change both together.
             return new StoreMessageEnvelope(BEGIN, begin.clusterId());
         } else if (command instanceof Request.SetLimits change) {
             return new StoreMessageEnvelope(

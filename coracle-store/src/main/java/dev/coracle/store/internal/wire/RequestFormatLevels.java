@@ -10,9 +10,9 @@ import static dev.coracle.store.internal.wire.StoreRequestSchema.Field.repeated;
 import static dev.coracle.store.internal.wire.StoreRequestSchema.Field.value;
 
 /**
- * Lists every request kind, field and constant of the store under the format level that introduced it. Members refuse
- * anything that is not listed, and a command is sent only after the cluster requires the highest level that the command
- * uses.
+ * Lists every request kind, field and constant of the store under the format level (format version) that introduced it.
+ * Members refuse anything that is not listed. A command is sent only after all members are known to support the highest
+ * level that it uses.
  *
  * <p>A released level must never change. Add new items at the end, after {@code .level(N)} with a level that is not
  * released yet. docs/internals/design-decisions.md has the full rules, including those for queries and for applying
@@ -20,8 +20,8 @@ import static dev.coracle.store.internal.wire.StoreRequestSchema.Field.value;
  */
 final class RequestFormatLevels {
     /**
-     * The format level of the store's first release, 86047c16. Every member of a store supports it, so it never has to
-     * be required.
+     * The format level (format version) of the store's first release, 86047c16. Every member supports it, so commands
+     * of this level can always be sent.
      */
     static final int FIRST = 3;
 

@@ -259,8 +259,8 @@ public final class SnapshotFormat {
     }
 
     /**
-     * Creates the event for an entry. It reuses the previous entry's key bytes, as on a member that applied the
-     * commands.
+     * Creates the event for an entry that was read from a snapshot. The entry shares its key bytes with the key's
+     * previous entry, so that a restored state takes no more heap than one built by applying the commands.
      */
     private static Event eventOf(KeyValue entry, Keyspace before) {
         KeyValue old = before.get(entry.key());

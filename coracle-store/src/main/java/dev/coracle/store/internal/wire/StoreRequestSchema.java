@@ -15,8 +15,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes the wire format of requests, with the format level of each field. It detects unknown fields, which the
- * codecs skip because they also serve etcd's API. {@link RequestFormatLevels} builds the schema, and it does not change afterward.
+ * Describes the wire format of requests, including the format level (format version) that introduced each field. The
+ * schema is used to detect unknown fields. The codecs cannot do that, because they also serve etcd's API, where unknown
+ * fields must be skipped. {@link RequestFormatLevels} builds the schema, and it does not change afterward.
  */
 final class StoreRequestSchema {
     /**
