@@ -28,7 +28,10 @@ public final class Bincode {
 
     private Bincode() {}
 
-    /** Encodes a single u64, which raftify uses as an entry's context to find the waiting caller. */
+    /**
+     * Encodes an unsigned 64-bit integer. The raftify library stores such a number in a log entry's context, to match
+     * the entry with the caller that proposed it.
+     */
     public static byte[] encodeU64(long value) {
         return new Writer().u64(value).toByteArray();
     }
@@ -202,10 +205,10 @@ public final class Bincode {
         }
 
         /**
-         * Reads the number of elements in a collection.
+         * Reads the number of elements in a collection. The count is rejected if the remaining input is too short for
+         * that many elements, so the caller can safely allocate a collection of that size.
          *
-         * @param leastBytes the minimum size of one element. A count that the remaining input cannot hold is rejected,
-         *     so that it is safe to allocate for the result
+         * @param leastBytes the minimum encoded size of one element
          */
         public int count(int leastBytes, String field) throws CodecException {
             long count = u64(field);

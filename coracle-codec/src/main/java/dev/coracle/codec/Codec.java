@@ -81,7 +81,10 @@ public abstract class Codec<T> {
         return -1;
     }
 
-    /** Writes or measures a value that is nested in another message, which may use a different presence rule. */
+    /**
+     * Writes or measures a value that is nested in another message. This codec's own {@link Presence} decides whether
+     * default values are written, even if the outer message uses a different one.
+     */
     final void writeWithin(T value, ProtobufWriter outer) throws IOException {
         if (outer.follows(presence)) {
             write(value, outer);

@@ -7,9 +7,11 @@ import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfChangeV2;
 
 /**
- * The codec for configuration changes in etcd's format. It writes all numeric fields even if they are zero, and the
- * context if there is one. Type 3 adds a learner. Leaving a joint configuration is encoded as {@code 08 00}, and empty
- * input decodes to the same change.
+ * Encodes and decodes configuration changes in etcd's format. All numeric fields are written even if they are zero, and
+ * the context is written only if there is one. The change type that adds a learner has the number 3.
+ *
+ * <p>The change that leaves a joint configuration is encoded as the bytes {@code 08 00}. Empty input also decodes to
+ * that change.
  */
 public final class EtcdConfChangeCodec implements ConfChangeCodec {
     /** The stateless singleton instance of this codec. */

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * raft-rs, they are the index of a requested snapshot and the legacy unsigned priority.
  */
 final class MessageFormat extends Codec<Message> {
-    /** The context that lets a vote request overrule a leader's lease. */
+    /**
+     * The context value that marks a vote request as part of a leadership transfer. Voters consider such a request even
+     * if they have recently heard from a leader.
+     */
     private static final Bytes CAMPAIGN_TRANSFER = Bytes.of("CampaignTransfer".getBytes(StandardCharsets.US_ASCII));
 
     private final String dialect;
@@ -193,7 +196,10 @@ final class MessageFormat extends Codec<Message> {
         return in.message(responseCodec, "Message.responses");
     }
 
-    /** Adds an element to a list that is allocated lazily, because most messages have no list. */
+    /**
+     * Adds an element to a list, and returns the list. An empty list is first replaced with a new mutable list, so that
+     * messages without elements allocate nothing.
+     */
     private static <T> List<T> with(List<T> list, T element) {
         List<T> grown = list.isEmpty() ? new ArrayList<>() : list;
         grown.add(element);

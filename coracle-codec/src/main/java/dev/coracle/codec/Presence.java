@@ -3,8 +3,8 @@ package dev.coracle.codec;
 /** Determines whether protobuf fields with default values are written. Readers accept both forms. */
 public enum Presence {
     /**
-     * Writes scalars even if they are zero, bytes unless they are absent, and repeated numbers unpacked. etcd up to 3.6
-     * writes this form, and later versions read it.
+     * Writes numeric fields even if they are zero, and bytes fields unless they are null. Repeated numbers are not
+     * packed. etcd writes this form up to version 3.6, and later versions can read it.
      */
     EXPLICIT,
     /** Omits zero scalars and empty bytes, and packs repeated numbers, as proto3 does. */

@@ -31,7 +31,7 @@ public final class ProtobufReader {
     /** The array offset at which the outermost message starts. */
     private final int start;
 
-    /** Whether the array may be shown to the caller of {@link #view}. */
+    /** Whether {@link #view} may return a buffer that shares the input array instead of copying from it. */
     private final boolean viewable;
 
     // Invariant: start <= position <= limit <= array.length.
@@ -111,7 +111,10 @@ public final class ProtobufReader {
         return value;
     }
 
-    /** Applies the range check of {@link #counter} to a value whose meaning was only determined by a later field. */
+    /**
+     * Checks that a value that has already been read is below 2^63, as {@link #counter} does. Use this if a later field
+     * determines whether the value is a term or an index.
+     */
     void requireCounter(long value, String field) throws CodecException {
         if (value < 0) {
             throw malformed(field, Long.toUnsignedString(value) + " is not below 2^63");
@@ -139,8 +142,8 @@ public final class ProtobufReader {
     }
 
     /**
-     * Reads the current field as a byte array that must not be modified. If it equals the previous result, the same
-     * array is returned.
+     * Reads the current field as a byte array that must not be modified. To save memory, this method returns the same
+     * array as in its previous call if the bytes are equal.
      */
     byte[] sharedBytes(String field) throws CodecException {
         int from = pass(field);
@@ -150,7 +153,10 @@ public final class ProtobufReader {
         return shared;
     }
 
-    /** Reads a field of bytes as a heap buffer. If an array is being decoded, this is a view of it and no copy. */
+    /**
+     * Reads the current bytes field as a heap buffer. If the input is a byte array, the buffer shares that array.
+     * Otherwise the buffer contains a copy.
+     */
     public ByteBuffer view(String field) throws CodecException {
         if (!viewable) {
             return ByteBuffer.wrap(bytes(field));
@@ -243,8 +249,8 @@ public final class ProtobufReader {
     }
 
     /**
-     * Reads a varint. {@code CodedInputStream} is not used, because its fast path accepts a tenth byte with a
-     * continuation bit.
+     * Reads a varint. This does not use protobuf's {@code CodedInputStream}, because that class accepts some malformed
+     * varints that are longer than ten bytes.
      */
     private long varint(String field) throws CodecException {
         return position < limit && array[position] >= 0 ? array[position++] : longVarint(field);

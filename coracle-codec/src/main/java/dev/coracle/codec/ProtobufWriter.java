@@ -104,7 +104,10 @@ public final class ProtobufWriter {
         }
     }
 
-    /** Writes a repeated unsigned integer field, packed or unpacked according to the presence rule. */
+    /**
+     * Writes a repeated unsigned integer field. The values are packed with {@link Presence#IMPLICIT}, and unpacked with
+     * {@link Presence#EXPLICIT}.
+     */
     public void uint64s(int number, List<Long> values) throws IOException {
         if (presence == Presence.EXPLICIT) {
             for (long value : values) {
@@ -149,19 +152,22 @@ public final class ProtobufWriter {
         }
     }
 
-    /** Returns a writer for the same output with a different presence rule. */
+    /** Returns a writer for the same output that follows a different rule for writing fields with default values. */
     ProtobufWriter with(Presence other) {
         ProtobufWriter inner = new ProtobufWriter(other, out, lengths);
         inner.next = next;
         return inner;
     }
 
-    /** Checks whether this writer uses the given presence rule. */
+    /** Checks whether this writer follows the given rule for writing fields with default values. */
     boolean follows(Presence rule) {
         return presence == rule;
     }
 
-    /** Continues after the output of a writer that {@link #with} created. */
+    /**
+     * Takes over the measured size and the position of a nested writer that {@link #with} created, once that writer has
+     * finished.
+     */
     void add(ProtobufWriter inner) {
         size += inner.size;
         next = inner.next;

@@ -84,8 +84,9 @@ abstract class RaftFormat implements MessageCodec {
         }
 
         /**
-         * Derives the size from the entry's own encoded size, which includes term and index but omits the type
-         * {@code NORMAL}.
+         * Computes an entry's size in this format from {@link Entry#encodedSize}. That size always includes the term
+         * and index and never includes the type {@code NORMAL}, so it is adjusted for the fields that this format
+         * writes.
          */
         @Override
         int knownSize(Entry entry) {

@@ -3,11 +3,13 @@ package dev.coracle.codec;
 import dev.coracle.raft.MessageType;
 
 /**
- * The codecs for the {@code eraftpb} format of raft-rs, which omits zero fields and packs repeated numbers. An entry
- * with empty data therefore decodes as one without data. A positive priority is also written to the legacy field, and
- * is read from there if the newer field is zero.
+ * The codecs for {@code eraftpb}, the wire format of the raft-rs library. The format omits fields that are zero or
+ * empty, so an entry with empty data is decoded as an entry with null data.
  *
- * <p>The format does not support message types after {@link MessageType#PRE_VOTE_REPLY}.
+ * <p>raft-rs has a current and a legacy field for the election priority. A positive priority is written to both. When
+ * decoding, the legacy field is used if the current field is zero.
+ *
+ * <p>The format does not support the message types declared after {@link MessageType#PRE_VOTE_REPLY}.
  */
 public final class RaftRsCodec extends RaftFormat {
     /** The stateless singleton instance of this codec. */

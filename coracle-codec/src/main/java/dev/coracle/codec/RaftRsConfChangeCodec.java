@@ -7,9 +7,11 @@ import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfChangeV2;
 
 /**
- * The codec for configuration changes in the format of raft-rs, which omits zero fields. Type 2 adds a learner, whereas
- * in etcd it updates a node. {@link ConfChangeType#UPDATE_NODE} is not supported, and causes an
- * {@link IllegalArgumentException}. Leaving a joint configuration is encoded as empty data.
+ * Encodes and decodes configuration changes in the format of the raft-rs library, which omits fields that are zero. The
+ * change that leaves a joint configuration is therefore encoded as empty data.
+ *
+ * <p>The change type with the number 2 adds a learner, whereas in etcd's format it updates a node. Encoding
+ * {@link ConfChangeType#UPDATE_NODE} throws an {@link IllegalArgumentException}, because raft-rs has no such type.
  */
 public final class RaftRsConfChangeCodec implements ConfChangeCodec {
     /** The stateless singleton instance of this codec. */

@@ -58,8 +58,8 @@ public final class SocketAddresses {
 
     private static InetAddress literal(String host) {
         try {
-            // Brackets make the JDK parse an IPv6 literal without a DNS lookup. Exclude scopes, for which it would
-            // query the network interfaces.
+            // Add brackets, so that the JDK parses the host as an IPv6 literal without a DNS lookup. Do not accept a
+            // scope (%), because the JDK would query the network interfaces for it.
             boolean version6 = host.contains(":") && !host.contains("%");
             return version6 ? InetAddress.getByName("[" + host + "]") : InetAddress.getByAddress(version4(host));
         } catch (UnknownHostException e) {

@@ -32,12 +32,12 @@ public interface Agent {
     void onWork(Runnable wakeUp);
 
     /**
-     * Sets a callback that lets another thread do this worker's work, which saves waking the worker's own thread. It is
-     * meant for a thread that has just queued work for this worker, and has nothing else to do. That thread calls
-     * {@code help} instead of the wake-up callback given to {@link #onWork}.
+     * Sets a callback that runs this worker on the calling thread. A thread that has queued work for this worker, and
+     * is otherwise idle, may call it instead of the wake-up callback from {@link #onWork}. That avoids the cost of
+     * waking this worker's own thread.
      *
      * <p>This method is called at most once, before the first {@link #doWork}. A worker that may block, on a disk or in
-     * application code, must ignore the callback, as the default does.
+     * application code, must ignore the callback, as the default implementation does.
      */
     default void onHelp(Runnable help) {}
 

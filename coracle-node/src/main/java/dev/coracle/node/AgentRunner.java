@@ -36,8 +36,8 @@ public final class AgentRunner implements AutoCloseable {
     private static final int MAX_HELPER_TURNS = 4;
 
     /**
-     * A node's background workers sleep this many times longer than its event loop. The event loop must wake up for
-     * Raft's clock ticks, while the workers are woken when work arrives.
+     * The maximum sleep time of a node's background workers, as a multiple of that of its event loop. The workers can
+     * sleep longer because they are woken when work arrives, whereas the event loop must wake up for every Raft tick.
      */
     private static final int IDLE_FACTOR = 20;
 
@@ -83,10 +83,9 @@ public final class AgentRunner implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * An upper limit for the next sleep of this runner's thread; see {@link #planSleep}. After another thread has run
-     * the worker through {@link #help}, the worker says how long it may stay idle. This field keeps the shortest such
-     * time, and is reset when this runner's thread goes to sleep. Accessed only by the thread that is running the
-     * worker.
+     * The shortest idle time that the worker has requested after a {@link #help} call since this runner's thread last
+     * went to sleep. It limits the length of the next sleep; see {@link #planSleep}. Accessed only by the thread that
+     * is running the worker.
      */
     private long restNanos = Long.MAX_VALUE;
 
@@ -103,9 +102,9 @@ public final class AgentRunner implements AutoCloseable {
     private @Nullable Throwable thrown;
 
     /**
-     * The thread that is currently running the worker through {@link #help}, or null. If that thread calls
-     * {@link #close}, it must not wait, or it would deadlock. The field need not be volatile, because a thread only
-     * checks whether the value is itself.
+     * The thread that is currently running the worker through {@link #help}, or null. {@link #close} checks this field
+     * so that it does not wait for its own caller, which would deadlock. The field need not be volatile, because each
+     * thread only compares it with itself.
      */
     private @Nullable Thread helper;
 
@@ -197,11 +196,11 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Chooses how long this runner's thread sleeps. The sleep is no longer than the worker may now stay idle.
+     * Returns how long this runner's thread should sleep, which is at most the idle time that the worker requests.
      *
-     * <p>The sleep is also limited by {@link #restNanos}, to save wake-up calls. If the worker recently needed to run
-     * again soon after a {@link #help}, the same will probably happen after the next one. With a short sleep, this
-     * runner's thread then wakes in time by itself, and the helping thread need not wake it.
+     * <p>The sleep is also limited to the shortest idle time that the worker requested after recent {@link #help}
+     * calls. The worker is likely to request a similar time again. This runner's thread then wakes up early enough on
+     * its own, which saves the helping thread a wake-up call.
      */
     private long planSleep() {
         long now = clock.nanoTime();
@@ -212,9 +211,9 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Called by a thread that has run the worker through {@link #help}. Records how long the worker may now stay idle.
-     * Returns true if this runner's sleeping thread need not be woken: it wakes by itself in time, or the worker may
-     * stay idle indefinitely.
+     * Checks whether this runner's thread may keep sleeping after another thread has run the worker through
+     * {@link #help}. That is the case if the sleep ends before the worker next needs to run, or if the worker has no
+     * timer pending. Also records the worker's requested idle time in {@link #restNanos}.
      */
     private boolean mayRest() {
         long now = clock.nanoTime();
@@ -240,9 +239,9 @@ public final class AgentRunner implements AutoCloseable {
     private void sleep(long nanos) {
         LockSupport.parkNanos(this, nanos);
         while (state != WAKING && !STATE.compareAndSet(this, ASLEEP, RUNNING)) {
-            // Another thread is running the worker in help(). It may plan not to wake this thread, because it expects
-            // this thread's sleep to end soon. But the sleep may just have ended, and this thread is about to sleep
-            // again. Calling wake() makes the helping thread wake this thread when it is done.
+            // This thread's sleep has ended, but another thread is running the worker in help(), so this thread must
+            // sleep again. The helping thread may assume that this thread is about to wake up on its own. Call wake()
+            // so that the helping thread wakes this thread explicitly when it is done.
             wake();
             LockSupport.parkNanos(this, nanos);
         }

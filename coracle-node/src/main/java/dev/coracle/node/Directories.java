@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists, empties and moves aside the directories of a node. A directory that is a symbolic link or a mount point must
- * stay where it is, so only its contents are moved. They must stay on the same file system, because files cannot be
- * renamed to another one.
+ * Utilities for listing, emptying and moving a node's data directories. If a directory is a symbolic link or a mount
+ * point, it stays in place and only its contents are moved. The contents always stay on the same file system, because a
+ * rename cannot cross file systems.
  */
 public final class Directories {
     /** The name of the recovery directory that some file systems create at their root. */
@@ -71,11 +71,13 @@ public final class Directories {
     }
 
     /**
-     * Renames a directory to {@code target}. If the directory is a link or a mount point, it stays, and only its
-     * contents are {@linkplain #moveContents moved}. The caller must sync the parents of both paths.
+     * Moves a directory out of the way by renaming it to {@code target}. If the directory is a symbolic link or a mount
+     * point, it stays in place, and only its contents are {@linkplain #moveContents moved}. The caller must sync the
+     * parents of both paths.
      *
-     * @param target must not exist
-     * @param suffix see {@link #moveContents}
+     * @param target the new path, which must not exist
+     * @param suffix the name suffix of the subdirectory that receives the contents if {@code target} is on another file
+     *     system
      */
     public static void setAside(Disk disk, Path directory, Path target, String suffix) throws IOException {
         boolean link = disk.attributes(directory).kind() == Disk.Attributes.Kind.OTHER;
@@ -86,12 +88,11 @@ public final class Directories {
 
     /**
      * Moves the {@link #contents} of a directory into the new directory {@code target}. If {@code target} is on another
-     * file system, the contents go into a subdirectory of {@code directory} instead, whose path is logged. The call may
-     * be repeated after a crash. The caller must sync the parent of {@code target}.
+     * file system, the contents are moved into a new subdirectory of {@code directory} instead, and its path is logged.
+     * The call may be repeated after a crash. The caller must sync the parent of {@code target}.
      *
-     * @param target must not exist
-     * @param suffix {@code .left-N} or {@code .wiped-N}; appended to the directory's name to form the subdirectory's
-     *     name
+     * @param target the directory to create, which must not exist
+     * @param suffix the name suffix of the fallback subdirectory, either {@code .left-N} or {@code .wiped-N}
      */
     public static void moveContents(Disk disk, Path directory, Path target, String suffix) throws IOException {
         List<String> names = contents(disk, directory);

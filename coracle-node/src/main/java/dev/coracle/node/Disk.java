@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file operations that the log and the snapshots need. A path is only a name to this interface, and need not exist
- * in a real file system. Several threads may use a disk, but only one at a time may use each file, unless a method says
- * otherwise.
+ * The file system operations that the log and snapshot stores use. An implementation may be simulated, so its paths
+ * need not exist in a real file system. Several threads may share a {@code Disk}, but each file may be used by only one
+ * thread at a time, unless a method says otherwise.
  */
 public interface Disk {
     /** How a file is opened. */
@@ -41,9 +41,8 @@ public interface Disk {
     /**
      * The attributes of a file or directory.
      *
-     * @param identity equal for two paths of the same file while both exist; null if the file system does not provide
-     *     it
-     * @param modified the time of the last write, in any unit; 0 if the file system does not provide it
+     * @param identity a key that identifies the file, such as its inode, or null if the file system provides none
+     * @param modified the time of the last write, in an unspecified unit, or 0 if the file system does not provide it
      */
     record Attributes(Kind kind, long size, @Nullable Object identity, long modified) {
         /** The type of a directory entry. */
@@ -116,8 +115,9 @@ public interface Disk {
     }
 
     /**
-     * Makes an empty directory durable, because an earlier {@link #createDurably} may have ended just after creating it.
-     * That method syncs each directory before it creates the next, so no other parent can be affected.
+     * Syncs the parent of a directory if the directory is empty. An empty directory may have been created by a
+     * {@link #createDurably} call that crashed before it could sync. Higher ancestors need no sync, because that method
+     * syncs each directory before it creates the next.
      */
     private void syncIfLeftBehind(Path directory) {
         Path parent = directory.getParent();
@@ -126,7 +126,8 @@ public interface Disk {
                 syncDirectory(parent);
             }
         } catch (IOException e) {
-            // An empty directory may also be a mount point or a home, whose parent is read-only or closed to this user.
+            // Ignore the failure. The directory may be a mount point or a home directory, whose parent this user cannot
+            // sync.
         }
     }
 

@@ -45,9 +45,8 @@ public interface DiskFile extends Closeable {
     boolean tryLock() throws IOException;
 
     /**
-     * Tells whether a path still refers to this file. An open file that was deleted or replaced can still be written
-     * and synced, but its data is lost at a restart. Returns true if the check itself fails, for example for lack of
-     * permission, since that does not show that the file is gone.
+     * Checks whether the path still refers to this open file. Writes to a deleted or replaced file still succeed, but
+     * the data is lost at a restart. Returns true if the check itself fails, for example because permission is denied.
      */
     default boolean isAt(Path path) {
         return true;

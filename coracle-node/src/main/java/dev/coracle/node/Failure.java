@@ -29,7 +29,7 @@ public record Failure(Kind kind, long leader, String text) {
         NOT_LEADER(Certainty.RETRY),
         /** No leader was known before the request's deadline. */
         NO_LEADER(Certainty.RETRY),
-        /** Too many requests are waiting, or the request was not served before its deadline. */
+        /** The node's request queue is full, or the node did not get to the request before its deadline. */
         OVERLOADED(Certainty.RETRY),
         /** The disk has no room for more proposals. */
         NO_SPACE(Certainty.RETRY),
@@ -48,7 +48,7 @@ public record Failure(Kind kind, long leader, String text) {
         REFUSED_TRANSFER(Certainty.RETRY),
         /** The snapshot could not be taken. */
         SNAPSHOT_FAILED(Certainty.RETRY),
-        /** Another leader's entry was committed at the index of the proposal's entry. */
+        /** The proposal was not committed, because an entry from another leader replaced it in the log. */
         LOST(Certainty.RETRY),
         /** The node lost leadership or stopped before it learned whether the request's entry was committed. */
         UNKNOWN(Certainty.UNKNOWN),
@@ -59,8 +59,8 @@ public record Failure(Kind kind, long leader, String text) {
         /** The client's session has expired, and this was the first attempt of the request. */
         SESSION_EXPIRED(Certainty.NOT_DONE),
         /**
-         * The cluster has forgotten the client's session or this sequence number. An earlier attempt of the request may
-         * have taken effect.
+         * The cluster no longer has a record of the client's session or of the request's sequence number. It therefore
+         * cannot tell whether an earlier attempt of the request took effect.
          */
         SESSION_IN_DOUBT(Certainty.UNKNOWN),
         /** An earlier attempt of the request took effect exactly once, but its result is no longer stored. */

@@ -46,11 +46,11 @@ import java.util.concurrent.TimeUnit;
  */
 public final class FileDisk implements Disk {
     /**
-     * The files that this process has opened through this class. Used to find other handles of a file, because closing
-     * any handle releases the file's lock. Access is synchronized on the set.
+     * The files that this process has opened through this class. The set is used to find other handles of a file,
+     * because closing any handle releases the file's lock. Access is synchronized on the set.
      *
-     * <p>NB: a file in this set may already have been closed by an interrupt or by the garbage collector. Its inode
-     * number may then belong to a different file.
+     * <p>A file in this set may already have been closed by an interrupt or by the garbage collector, and its inode
+     * number may have been reused. Check that a file is still open before comparing inodes.
      */
     private static final Set<OpenFile> OPEN_FILES = Collections.newSetFromMap(new WeakHashMap<>());
 

@@ -38,11 +38,11 @@ public interface HeartbeatNotes {
     void received(long from, byte[] note);
 
     /**
-     * Returns the highest commit index that the application has found in the data passed to {@link #received}. The
-     * default is 0.
+     * Returns the highest commit index that the application has found in the heartbeat attachments passed to
+     * {@link #received}. The default implementation returns 0.
      *
-     * <p>A follower uses this index to notice that it is behind, and so not ready for requests. Normally appends tell
-     * it the leader's commit index, but it gets no appends while it waits for a snapshot.
+     * <p>A follower uses this index to detect that it is lagging, and then reports itself as not ready. It normally
+     * learns the leader's commit index from append messages, but it receives none while it waits for a snapshot.
      */
     default long knownCommit() {
         return 0;

@@ -17,12 +17,13 @@ import org.jspecify.annotations.Nullable;
  */
 public interface LogStore extends AutoCloseable {
     /**
-     * The contents of a group's log when the store was opened.
+     * The contents of a Raft group's log when the store was opened.
      *
-     * @param hardState the last stored hard state, or the empty one
-     * @param snapshot the newest recorded snapshot that is committed and whose data exists, or the empty one
-     * @param terms the snapshot's id, followed by the id of the first entry of each later term
-     * @param lastIndex the index of the last entry, or the snapshot's index if no entry follows it
+     * @param hardState the last stored hard state, or an empty hard state if there is none
+     * @param snapshot the metadata of the newest committed snapshot whose data exists, or empty metadata if there is
+     *     none
+     * @param terms the term and index of the snapshot, followed by those of the first entry of each later term
+     * @param lastIndex the index of the last entry, or the snapshot's index if no entry follows the snapshot
      */
     record Recovered(HardState hardState, SnapshotMetadata snapshot, List<EntryId> terms, long lastIndex) {}
 
@@ -33,17 +34,15 @@ public interface LogStore extends AutoCloseable {
     Recovered recover(long group);
 
     /**
-     * Tells which entries can still be {@linkplain #read read} after recovery, and what their terms are. This includes
-     * old entries that the recovered snapshot covers. A leader sends those old entries to a member that is only
-     * slightly behind, which saves sending a snapshot.
+     * Returns the terms of all entries that can be {@linkplain #read read} after recovery, including entries that the
+     * recovered snapshot already covers. A leader can send those older entries to a slightly lagging member instead of
+     * a snapshot. This method is called after {@link #recover} and before the group's first append.
      *
-     * <p>The list starts with the id (term and index) of the entry just before the first readable entry. It continues
-     * with the id of the first entry of each later term. No entry may be missing between the first readable entry and
-     * the recovered snapshot. So leave out entries that were replaced by a snapshot from a leader.
+     * <p>The first element is the term and index of the entry just before the first readable entry. Each further
+     * element identifies the first entry of a later term. The entries must reach the recovered snapshot without a gap,
+     * so omit entries that a snapshot from a leader has replaced.
      *
-     * <p>Called after {@link #recover}, before the group's first append.
-     *
-     * @return by default an empty list, which means that no entries before the snapshot are available
+     * @return the list, or an empty list (the default) if no entries before the snapshot are available
      */
     default List<EntryId> retainedTerms(long group) {
         return List.of();
@@ -60,17 +59,17 @@ public interface LogStore extends AutoCloseable {
     List<Entry> read(long group, long low, long high, long maxSize) throws StorageException;
 
     /**
-     * Finds how far back from {@code high} the log fits into about {@code bytes} bytes on disk. Returns the lowest
-     * index {@code i}, not below {@code low}, for which the entries in [i, high) fit. Any thread may call this.
+     * Returns the first index of the longest range of entries that ends at {@code high} (exclusive) and occupies at
+     * most about {@code bytes} bytes on disk. The result is never less than {@code low}. Any thread may call this.
      */
     long lowestWithin(long group, long low, long high, long bytes);
 
     /**
-     * Ensures that the disk has room for a whole write before any part of it is appended. A write that fails halfway
-     * stops the node, whereas a write that waits for room can still succeed.
+     * Ensures that the disk has enough free space for a write. The node calls this before it appends, because it can
+     * wait for free space, but must stop if a write fails halfway.
      *
      * @param bytes an upper bound for the size of the write, including record headers
-     * @return false if there is no room now; the caller must then append nothing, and ask again later
+     * @return false if there is not enough space now, in which case the caller must append nothing and retry later
      */
     default boolean makeRoom(long group, long bytes) throws StorageException {
         return true;
@@ -89,21 +88,23 @@ public interface LogStore extends AutoCloseable {
      * Appends a record with a snapshot's metadata to the log. The snapshot's data must already be durable. The record
      * is not durable until {@link #sync} is called.
      *
-     * <p>NB: if the log has no entry with the snapshot's index and term, the snapshot comes from a leader and replaces
-     * the log. A recovery that starts from such a snapshot must discard all entries appended before the record,
-     * whatever their index, because they belong to another history.
+     * <p>If the log has no entry with the snapshot's index and term, the snapshot came from a leader and replaces the
+     * whole log. What recovery must then do depends on the stored commit index:
      *
-     * <p>However, a crash may lose the hard state that raises the commit index to the snapshot's index. Recovery then
-     * ignores the snapshot, and must keep the entries appended before the record.
+     * <ul>
+     *   <li>If the commit index has reached the snapshot's index, discard all entries that were appended before this
+     *       record, even those with a higher index.
+     *   <li>Otherwise a crash has lost the commit index update. Ignore the snapshot, and keep the earlier entries.
+     * </ul>
      */
     void appendSnapshot(long group, SnapshotMetadata snapshot) throws StorageException;
 
     /**
-     * Makes all appended data durable, with one exception. If the last appends only raised the commit index, the store
-     * may leave them for a later sync, because Raft treats that index as volatile (Figure 2).
+     * Makes all appended data durable. As an optimization, the store may postpone syncing appends that only raise the
+     * commit index, because Raft does not require the commit index to be durable.
      *
-     * <p>A commit index that newly covers a recorded snapshot must be synced all the same. Otherwise the snapshot could
-     * be lost in a crash, because recovery ignores a snapshot whose index is above the stored commit index.
+     * <p>The store must not postpone the sync if the commit index has just reached the index of a recorded snapshot.
+     * Recovery ignores a snapshot beyond the stored commit index, so a crash would lose that snapshot.
      */
     void sync() throws StorageException;
 
@@ -166,9 +167,9 @@ public interface LogStore extends AutoCloseable {
     }
 
     /**
-     * Returns a counter that increases while {@link #makeRoom} is refusing writes and the store's background work is
-     * making progress toward freeing space. The node then waits longer before it reports a hanging disk. Any thread may
-     * call this, and it must not block.
+     * Returns a counter that increases whenever the store makes progress in freeing disk space while {@link #makeRoom}
+     * is refusing writes. While the counter increases, the node delays reporting the disk as hung. Any thread may call
+     * this, and it must not block.
      */
     default long progressTowardsRoom() {
         return 0;

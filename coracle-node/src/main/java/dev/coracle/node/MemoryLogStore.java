@@ -15,22 +15,21 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory log for any number of groups, for tests and for clusters that may lose all their data. <b>Nothing
- * survives the process</b>: acknowledged entries exist only in the memory of a majority. A restarted member has lost
- * its votes and acknowledgements, so it must join again as a new member: with a new id, or as a new incarnation of its
- * old id.
+ * An in-memory log for any number of Raft groups, for tests and for clusters that can tolerate losing all their data.
+ * <b>Nothing survives a process restart.</b> A restarted member has forgotten its votes and acknowledgments, so it must
+ * rejoin the cluster as a new member, either with a new ID or as a new incarnation of its old ID.
  *
- * <p>{@link #append} takes effect at once, and {@link #sync} does nothing. After a node has stopped, a second node may
- * be started on the same store, and {@link #recover} gives it the stored state.
+ * <p>{@link #append} takes effect immediately, and {@link #sync} does nothing. After a node has stopped, a new node in
+ * the same process can {@link #recover} from the same store.
  *
- * <p>The store holds all entries that have not been compacted, and {@link #bytes} reports their size. At its size limit
- * it refuses more entries, like a full disk. The limit must be well above what a node keeps: the entries since its last
- * snapshot and some entries before that snapshot, each up to {@link NodeConfig.Builder#snapshotBytes}.
+ * <p>When the store reaches its size limit, it refuses further entries like a full disk. Set the limit to well over
+ * twice {@link NodeConfig.Builder#snapshotBytes}, because a node may keep that many bytes of entries both before and
+ * after its latest snapshot. {@link #bytes} returns the current size.
  */
 public final class MemoryLogStore implements LogStore {
     /**
-     * The store reports that it is full while {@code maxBytes / RESERVE_DIVISOR} bytes are still free. Proposals that
-     * the node has already accepted then still fit.
+     * The store reports that it is full when only {@code maxBytes / RESERVE_DIVISOR} bytes remain free. This reserve
+     * leaves space for proposals that the node has already accepted.
      */
     private static final int RESERVE_DIVISOR = 4;
 

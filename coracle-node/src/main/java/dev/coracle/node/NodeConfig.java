@@ -135,9 +135,9 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets a predicate for proposals that are accepted even when the log
-         * {@linkplain LogStore#hasSpace has no space} for commands, as configuration changes are. Such proposals should
-         * be few and small. The predicate runs on the node's event loop. By default, it matches nothing.
+         * Sets a predicate that selects essential proposals, which are accepted even when the log
+         * {@linkplain LogStore#hasSpace is out of space} for ordinary commands. They use the log's reserve space, so
+         * they should be few and small. The predicate runs on the node's event loop. By default, it matches nothing.
          */
         public Builder useReserveFor(Predicate<Entry> value) {
             settings.usesReserve = Objects.requireNonNull(value, "useReserveFor");
@@ -154,10 +154,13 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets whether followers start an election at once when the transport reports that their leader
-         * {@linkplain Transport.Inbound#connectionRefused refuses connections}. This needs {@link #preVote} and
-         * {@link #checkQuorum}, and has no effect while {@link RaftNode#leaseRead} is in use. It is safe to mix members
-         * with and without this option: it only adds one byte to the context of heartbeats. The default is false.
+         * Sets whether followers start an election immediately when the transport reports that their leader
+         * {@linkplain Transport.Inbound#connectionRefused refuses connections}, instead of waiting for the election
+         * timeout. The default is false.
+         *
+         * <p>This option requires {@link #preVote} and {@link #checkQuorum}. It has no effect while
+         * {@link RaftNode#leaseRead} is in use. Members with and without the option can run in the same cluster,
+         * because it only adds one byte to each heartbeat's context.
          */
         public Builder fastFailover(boolean value) {
             settings.fastFailover = value;
@@ -310,9 +313,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Makes snapshots of a large state less frequent. Once a snapshot is larger than 4 MiB, the next one also waits
-         * until the log has grown by this percentage of that snapshot's size. In return, a restart may have to apply
-         * that much more of the log. The percentage must not be negative, and 0 disables the rule. The default is 50.
+         * Sets how much the log must grow between snapshots, as a percentage of the previous snapshot's size. The rule
+         * applies only to snapshots larger than 4 MiB. A higher value makes snapshots of a large state less frequent,
+         * but a restart may have to replay more entries. The percentage must not be negative, and 0 disables the rule.
+         * The default is 50.
          *
          * <p>If you set {@link #snapshotEntries} or {@link #snapshotBytes} but do not call this method, your limit
          * takes priority: a snapshot is taken as soon as that limit is reached.
@@ -334,13 +338,14 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets how many entries before a snapshot stay in the log for followers that are slightly behind. Their size on
-         * disk is also limited to about {@link #snapshotBytes}. The number must not be negative; the default is 5,000.
+         * Sets how many entries are kept in the log although a snapshot covers them, so that slightly lagging followers
+         * can catch up without a snapshot. Their size on disk is also limited to about {@link #snapshotBytes}. The
+         * number must not be negative; the default is 5,000.
          *
-         * <p>When a follower is sent a snapshot, the entries after that snapshot also stay until the follower has
-         * caught up. Their size is limited to the log's {@linkplain LogStore#spareBytes remaining room}. If the
-         * follower's lag does not shrink for 30 election timeouts after the transfer, the limit drops to eight times
-         * {@link #snapshotBytes}.
+         * <p>After sending a snapshot to a follower, the leader also keeps all later entries until that follower has
+         * caught up, as far as the log's {@linkplain LogStore#spareBytes free space} allows. If the follower's lag does
+         * not shrink for 30 election timeouts after the transfer, the leader keeps at most eight times
+         * {@link #snapshotBytes} for it.
          */
         public Builder catchUpEntries(int value) {
             settings.catchUpEntries = value;
@@ -381,14 +386,16 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Makes the node draw on memory limits that it shares with the nodes of other groups, in addition to its own
-         * limits. By default, a node shares nothing. Sharing also changes how much of the log the node uses:
+         * Sets memory limits that this node shares with the nodes of other Raft groups in the same process. They apply
+         * in addition to the node's own limits. By default, a node shares no limits.
+         *
+         * <p>A node with shared limits also uses less log space:
          *
          * <ul>
-         *   <li>Entries for lagging followers may take at most a quarter of the log's remaining space.
-         *   <li>Unless {@link #snapshotEntries} or {@link #checkpoints} is set, a snapshot is taken after only 5,000
-         *       entries if the last one is a second old.
-         *   <li>The default of {@link #snapshotBytes} is capped at 1/512 of the log's remaining space.
+         *   <li>Entries kept for lagging followers may use at most a quarter of the log's free space.
+         *   <li>A snapshot is taken after only 5,000 entries, provided that the previous snapshot is at least a second
+         *       old. This does not apply if {@link #snapshotEntries} or {@link #checkpoints} is set.
+         *   <li>The default of {@link #snapshotBytes} is capped at 1/512 of the log's free space.
          * </ul>
          */
         public Builder sharedLimits(SharedLimits value) {
@@ -397,9 +404,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Rotates the order in which voters campaign in a {@link #fastFailover} by this many places. Groups with the
-         * same members and different rotations then elect different leaders. All members of a group need the same value.
-         * The default is 0, with which the lowest id comes first.
+         * Sets which voter campaigns first in a {@link #fastFailover}. Voters campaign in the order of their IDs,
+         * rotated by this many positions. Give different values to Raft groups that have the same members, so that they
+         * elect different leaders. All members of one group need the same value. The default is 0, which puts the
+         * lowest ID first.
          */
         public Builder failoverRotation(int value) {
             settings.failoverRotation = value;
@@ -407,9 +415,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Makes the node tick when the clock is this fraction of a tick past a multiple of {@link #tickNanos}. Nodes in
-         * one process that have the same phase tick together, so their heartbeats can share a frame. The value must be
-         * at least 0 and less than 1. By default, ticks are counted from the node's start.
+         * Aligns this node's ticks to the clock. Each tick occurs at a multiple of {@link #tickNanos} plus this
+         * fraction of a tick. Nodes in one process that have the same phase tick simultaneously, so their heartbeats
+         * can be sent in one network frame. The value must be at least 0 and less than 1. By default, ticks are counted
+         * from the node's start.
          */
         public Builder tickPhase(double value) {
             settings.tickPhase = value;
@@ -427,10 +436,10 @@ public final class NodeConfig implements Cloneable {
          * Declares that the state machine keeps its data on disk, and that its snapshots are checkpoints of those
          * files. Such snapshots are cheap to take but expensive to send. The default is false.
          *
-         * <p>With checkpoints, a leader keeps the entries that a member lacks, instead of sending it a snapshot. It
-         * does so only while those entries are smaller than the state machine's data, and fit into the log's
-         * {@linkplain LogStore#spareBytes remaining room}. Three defaults also change: {@link #snapshotEntries} is
-         * 250,000, {@link #keptSnapshots} is 1, and {@link #catchUpEntries} is limited only by {@link #snapshotBytes}.
+         * <p>With checkpoints, a leader avoids sending snapshots by keeping the log entries that a lagging member still
+         * needs. It keeps them as long as they are smaller than the state machine's data, and fit into the log's
+         * {@linkplain LogStore#spareBytes free space}. Three defaults also change: {@link #snapshotEntries} is 250,000,
+         * {@link #keptSnapshots} is 1, and {@link #catchUpEntries} is limited only by {@link #snapshotBytes}.
          */
         public Builder checkpoints(boolean value) {
             settings.checkpoints = value;
@@ -448,10 +457,10 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets the membership that is in effect before the first log entry. Clusters of raft-rs, a Rust implementation
-         * of Raft, start that way. Use this method for such clusters instead of {@link #bootstrap}, which writes
-         * entries that raft-rs members do not have. The log does not store this configuration, so each initial member
-         * must be given the same one at every start. By default there is none.
+         * Sets the membership that is in effect before the first log entry, for clusters that include members running
+         * the Rust library raft-rs. Use it instead of {@link #bootstrap}, which writes initial log entries that raft-rs
+         * members do not have. This configuration is not stored in the log, so pass the same value to each initial
+         * member at every start. By default there is none.
          */
         public Builder initialConfiguration(ConfState value) {
             settings.initialConfiguration = value;
@@ -511,10 +520,12 @@ public final class NodeConfig implements Cloneable {
         }
 
         /**
-         * Sets the clock for leader leases, which enables {@link RaftNode#leaseRead}. It must be the same clock that
-         * supplies the time for {@link Agent#doWork}. All members then need a clock and equal tick settings, and no
-         * member's clock may run more than a third faster than another's. With null, the default, {@code leaseRead}
-         * behaves like {@link RaftNode#read}.
+         * Sets the clock for leader leases, which enables {@link RaftNode#leaseRead}. It must be the clock that
+         * supplies the time for {@link Agent#doWork}. With null, the default, {@code leaseRead} behaves like
+         * {@link RaftNode#read}.
+         *
+         * <p>Leases are safe only if all members have set a clock and use the same tick settings, and no member's clock
+         * runs more than a third faster than another's.
          */
         public Builder clock(@Nullable Clock value) {
             settings.clock = value;

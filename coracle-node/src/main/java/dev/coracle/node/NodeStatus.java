@@ -5,7 +5,7 @@ import dev.coracle.raft.Status;
 import java.util.List;
 
 /**
- * The status of a node at one moment.
+ * A point-in-time view of a node's status.
  *
  * @param raft the status of the Raft core
  * @param firstIndex the index of the oldest entry that can still be sent to followers without a snapshot
@@ -15,12 +15,14 @@ import java.util.List;
  * @param openRequestBytes the size of the unfinished requests, which {@link NodeConfig.Builder#maxPendingBytes} limits
  * @param outstandingWrites the number of unfinished writes to the log
  * @param syncs the number of syncs since the log was opened
- * @param leaderCommit the highest commit index that a leader has reported; this node's log may end before it
+ * @param leaderCommit the highest commit index that a leader has reported, which may be beyond the end of this node's
+ *     log
  * @param pendingProposals the number of this node's proposals and configuration changes that are not yet committed
- * @param unreadyReason why the node is not ready, or empty if it is. A ready node knows a leader, waits for no
- *     snapshot, and stores and applies committed entries within three election timeouts
+ * @param unreadyReason the reason why the node is not ready, or an empty string if it is ready. A node is ready if it
+ *     knows a leader, is not waiting for a snapshot, and stores and applies committed entries within three election
+ *     timeouts
  * @param warnings the faults that make the node unfit to lead, such as a full or hung disk, or a hung state machine
- * @param vitals early signs of trouble
+ * @param vitals health indicators, such as unresponsive peers and free disk space
  */
 public record NodeStatus(
         Status raft,

@@ -259,10 +259,11 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Proposes a barrier: an empty entry that no state machine sees. The reply receives the entry's index once this
-     * node has applied it. A barrier can test whether members are able to write: a member whose log reaches that index
-     * has written to its log since this call. Like a configuration change, a barrier is accepted even when the disk has
-     * no room for commands.
+     * Proposes a barrier, which is an empty entry that is not passed to the state machine. The reply receives the
+     * entry's index once this node has applied it.
+     *
+     * <p>Use a barrier to test whether members can write: any member whose log reaches that index has written to its
+     * log since this call. A barrier is accepted even when the disk is too full for commands.
      */
     public void barrier(long deadlineNanos, Reply<Long> reply) {
         submit(new Request.Proposal(new byte[0], null, deadlineNanos, new Reply<@Nullable Object>() {
@@ -360,12 +361,13 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Performs a read like {@link #read}, but relies on clocks (thesis §6.4.1). While the leader holds a lease, no
-     * other node can lead, so the leader answers without a round of heartbeats. Other members ask the leader.
+     * Performs a linearizable read like {@link #read}, but uses the leader's time-based lease instead of a round of
+     * heartbeats (thesis §6.4.1). This is faster, but relies on bounded clock drift. A follower forwards the request to
+     * the leader.
      *
-     * <p>Without a {@link NodeConfig.Builder#clock}, check-quorum or a current lease, this method behaves like
-     * {@link #read}. With {@link NodeConfig.Builder#fastFailover}, the leader holds a lease only while lease reads keep
-     * arriving.
+     * <p>This method falls back to {@link #read} if no {@link NodeConfig.Builder#clock} is set, check-quorum is off, or
+     * the leader has no valid lease. With {@link NodeConfig.Builder#fastFailover}, the leader maintains a lease only
+     * while lease reads keep arriving.
      */
     public void leaseRead(long deadlineNanos, Reply<Long> reply) {
         submit(new Request.Read(true, true, deadlineNanos, reply));
@@ -397,22 +399,23 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Starts an election, unless this node already leads or cannot be elected.
+     * Starts an election, unless this node is already the leader or cannot be elected.
      *
-     * <p>If leader leases are enabled (by {@link NodeConfig.Builder#clock} and check-quorum), an early election could
-     * break a lease. So the node does not campaign for one election timeout after it has restarted or heard from a
-     * leader. The reply receives false in that case, and true otherwise.
+     * <p>If leader leases are enabled (by {@link NodeConfig.Builder#clock} and check-quorum), the node does not
+     * campaign within one election timeout of restarting or of hearing from a leader, because that could violate the
+     * leader's lease. The reply receives false if the election was skipped for this reason, and true otherwise.
      */
     public void campaign(long deadlineNanos, Reply<Boolean> reply) {
         submit(new Request.Campaign(deadlineNanos, reply));
     }
 
     /**
-     * Makes a follower forget its leader until it hears from that leader again, so that the follower can vote for
-     * another node at once. Use this when the leader is known to be gone. If leader leases are enabled (by
-     * {@link NodeConfig.Builder#clock} and check-quorum), the follower still withholds its vote for an election timeout
-     * after the leader's last message, because a lease may depend on that. The reply receives whether there was a
-     * leader to forget.
+     * Makes this follower forget its current leader, so that it can vote for another node immediately. Use this when
+     * the leader is known to be down. The reply receives true if the follower had a leader.
+     *
+     * <p>The follower recognizes the leader again if it receives another message from it. If leader leases are enabled
+     * (by {@link NodeConfig.Builder#clock} and check-quorum), the follower still does not vote within one election
+     * timeout of the leader's last message, because the leader's lease relies on that.
      */
     public void forgetLeader(long deadlineNanos, Reply<Boolean> reply) {
         submit(new Request.ForgetLeader(deadlineNanos, reply));
@@ -522,7 +525,8 @@ public final class RaftNode implements AutoCloseable {
 
         @Override
         public long restNanos(long nowNanos) {
-            // A stopped node no longer runs this worker, so its timer would otherwise stay due forever.
+            // Request no wake-up after the node has stopped. This worker then no longer runs, so its timer would stay
+            // due forever.
             return lifecycle.hasStopped() ? Long.MAX_VALUE : agent.restNanos(nowNanos);
         }
 

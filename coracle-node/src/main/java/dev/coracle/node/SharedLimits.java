@@ -10,18 +10,19 @@ import dev.coracle.node.transport.ByteBudget;
  */
 public final class SharedLimits {
     /**
-     * The heap size above which the limits stop growing. At this size, a quarter of each limit equals the default of a
-     * standalone node.
+     * The largest heap size from which the shared limits are computed. At this size, one node's share (a quarter of
+     * each limit) equals the default limit of a standalone node.
      */
     private static final long MAX_HEAP_BYTES = 4L << 30;
 
     final Budgets budgets;
 
     /**
-     * Creates the limits for a heap. The limits for requests and for committed entries are raised if they cannot hold 16 of the largest proposals.
+     * Creates limits that suit the given heap size. The limits for unfinished requests and for committed entries are
+     * always large enough for 16 proposals of the maximum size.
      *
      * @param heapBytes the size of the heap, or 0 if it is not known
-     * @param maxPendingBytes the total size of the unfinished requests of all nodes
+     * @param maxPendingBytes the maximum total size of the unfinished requests of all nodes
      * @throws IllegalArgumentException if a value is negative
      */
     public SharedLimits(long heapBytes, long maxPendingBytes) {

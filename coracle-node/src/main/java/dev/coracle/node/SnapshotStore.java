@@ -65,8 +65,9 @@ public interface SnapshotStore {
     List<EntryId> list(long group) throws StorageException;
 
     /**
-     * Deletes old snapshots. Snapshots newer than {@code newest} are left alone. Of the others, the latest {@code keep}
-     * remain. Open readers of a deleted snapshot can continue.
+     * Deletes old snapshots. Among the snapshots up to and including {@code newest}, the most recent {@code keep} are
+     * retained. Snapshots after {@code newest} are never deleted. A reader that has already opened a deleted snapshot
+     * can finish reading it.
      */
     void purge(long group, EntryId newest, int keep) throws StorageException;
 
@@ -77,10 +78,9 @@ public interface SnapshotStore {
     default void delete(long group, EntryId id) throws StorageException {}
 
     /**
-     * Tells whether the node should take a new snapshot in order to free disk space. The result is true only once for
-     * each such request of the store. A store makes the request when it has no room for an incoming snapshot, and
-     * replacing the node's current snapshot would free some. The node's event loop calls this method, so it must not
-     * block.
+     * Checks whether the store needs the node to take a new snapshot to free disk space, and clears that request. A
+     * store makes the request if an incoming snapshot does not fit on the disk, and replacing the node's current
+     * snapshot would free space. The node's event loop calls this method, so it must not block.
      */
     default boolean takeDemandForRoom(long group) {
         return false;

@@ -66,9 +66,9 @@ public interface StateMachine {
     default void configurationChanged(long index, ConfChangeV2 change, ConfState configuration) {}
 
     /**
-     * Asks whether a snapshot may be taken now. If the result is true, as by default, {@link #snapshot} is called next
-     * unless the node stops. If it is false, the node asks again later. The event loop's thread calls this, so it must
-     * be thread-safe and must not block.
+     * Returns true if the state machine allows a snapshot to be taken now, as it does by default. After true, the node
+     * calls {@link #snapshot} unless it stops first. After false, the node asks again later. The event loop's thread
+     * calls this, so it must be thread-safe and must not block.
      */
     default boolean reserveSnapshot() {
         return true;
@@ -103,22 +103,26 @@ public interface StateMachine {
     }
 
     /**
-     * Describes a fault that prevents sending snapshots to other members, or returns null if there is none. Report only
-     * faults that taking a new snapshot would not cure. The event loop's thread calls this, so it must be thread-safe
-     * and must not block.
+     * Returns a description of a fault that prevents this state machine from sending snapshots to other members, or
+     * null if there is none. Report only faults that taking a new snapshot would not fix. The event loop's thread calls
+     * this, so it must be thread-safe and must not block.
      *
-     * <p>While there is a fault, the node reports the returned text as a warning, and avoids leadership if it can. The
-     * node also takes no new snapshot after a failed snapshot transfer. A call of {@link RaftNode#snapshot} fails if
-     * nothing was applied since the last snapshot.
+     * <p>While there is a fault:
+     *
+     * <ul>
+     *   <li>The node reports the description as a warning, and avoids being the leader if it can.
+     *   <li>The node does not take a new snapshot in response to a failed snapshot transfer.
+     *   <li>{@link RaftNode#snapshot} fails if no entry has been applied since the last snapshot.
+     * </ul>
      */
     default @Nullable String snapshotFault() {
         return null;
     }
 
     /**
-     * Describes work that a reply callback is running on the apply thread, such as "running a command", or returns null
-     * if there is none. If the thread hangs, the warning names that work instead of an entry or a query. The event
-     * loop's thread calls this, so it must be thread-safe and must not block.
+     * Returns a description of application work that a {@link Reply} callback is currently running on the apply thread,
+     * such as "running a command", or null if there is none. If the apply thread hangs, the node includes this
+     * description in its warning. The event loop's thread calls this, so it must be thread-safe and must not block.
      */
     default @Nullable String unloggedWork() {
         return null;

@@ -19,17 +19,17 @@ public interface StorageObserver {
      * Called after a segment file of the log was synced.
      *
      * @param nanos the duration of the sync
-     * @param bytes the bytes written to the segment since its previous sync
-     * @param records the number of records in those bytes, including those of a segment's header
+     * @param bytes the number of bytes written to the segment since its previous sync
+     * @param records the number of records written since the previous sync, including the segment's header records
      */
     default void onSync(long nanos, long bytes, long records) {}
 
     /**
-     * Called after the log has switched to a new segment file. The sync of the new segment's header is reported first,
-     * to {@link #onSync}.
+     * Called after the log has rolled over to a new segment file. The sync of the new segment's header has already been
+     * reported to {@link #onSync}.
      *
-     * @param nanos the duration of the switch, during which appends had to wait
-     * @param segments the number of segments that may still be needed
+     * @param nanos the duration of the rollover, during which appends had to wait
+     * @param segments the number of segment files that the log still needs
      */
     default void onSegmentCut(long nanos, int segments) {}
 
@@ -101,8 +101,8 @@ public interface StorageObserver {
     default void onApplied(long nanos, int entries) {}
 
     /**
-     * Called on a host when a replica has applied a batch of entries, just before {@link #onApplied}, to attribute the
-     * batch to its group.
+     * Called just before {@link #onApplied} in a process that hosts many Raft groups, to report which group has applied
+     * the batch of entries.
      */
     default void onGroupApplied(String group, long nanos, int entries) {}
 
@@ -135,13 +135,14 @@ public interface StorageObserver {
 
     /**
      * Called on the leader when a member has been {@linkplain Vitals#silentPeers unresponsive} for two election
-     * timeouts, and again when it responds. The tracking restarts in each term.
+     * timeouts, and again when it responds. The leader forgets which members are unresponsive when the term changes.
      */
     default void onPeerSilent(long peer, boolean silent) {}
 
     /**
-     * Called on the leader of a cluster of hosts when a whole host becomes unresponsive, and again when it responds. In
-     * contrast, {@link #onPeerSilent} is also called for individual replicas.
+     * Called when a host (a process with replicas of many Raft groups) becomes unresponsive, and again when it
+     * responds. Only the leader of the cluster of hosts receives this call. To observe individual replicas, use
+     * {@link #onPeerSilent}.
      */
     default void onHostSilent(long host, boolean silent) {}
 }

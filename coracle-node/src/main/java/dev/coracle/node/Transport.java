@@ -74,8 +74,8 @@ public interface Transport extends AutoCloseable {
     default void sendNote(long group, long peer, byte[] note) {}
 
     /**
-     * Cancels all outgoing snapshot transfers and reports each as failed. The node no longer leads, so the receivers
-     * would ignore the snapshots. Only the node's event loop calls this.
+     * Cancels all outgoing snapshot transfers, and reports each as failed. The node's event loop calls this when the
+     * node loses leadership, because the receivers would ignore its snapshots.
      */
     default void cancelSnapshots(long group) {}
 

@@ -105,8 +105,8 @@ final class WindowsFiles {
         try {
             Files.delete(aside);
         } catch (IOException e) {
-            // Ignore the failure. The file's original name is free and listings hide it, and it disappears with its
-            // last handle or its directory.
+            // Ignore a failure to delete the renamed file. Its original name is already free, and directory listings
+            // hide it. It disappears when its last handle is closed or its directory is deleted.
         }
     }
 }

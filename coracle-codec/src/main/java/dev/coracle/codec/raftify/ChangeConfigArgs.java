@@ -12,10 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A raftify request to change the cluster's membership. Several changes create a joint configuration, which must be
- * left explicitly.
+ * A request to change the membership of a raftify cluster. A request with several changes creates a joint
+ * configuration, which the caller must leave with a separate request.
  *
- * @param addrs one address for each change, including removals; raftify panics otherwise
+ * @param addrs one address for each change, including removals, because raftify panics if an address is missing
  * @param changes the changes, encoded with the type numbers of raft-rs
  */
 public record ChangeConfigArgs(List<String> addrs, List<ConfChangeSingle> changes) {

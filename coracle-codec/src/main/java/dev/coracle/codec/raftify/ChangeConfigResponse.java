@@ -16,8 +16,8 @@ import java.util.List;
  *
  * @param resultType the outcome. Check {@code error} first, because raftify reports success even for a failure
  * @param assignedIds the IDs of the changed members
- * @param peers the resulting members, encoded as {@link dev.coracle.codec.Peers}. raftify panics if they are missing
- *     from a member's response, but omits them itself after a removal
+ * @param peers the resulting members, encoded as {@link dev.coracle.codec.Peers}. Always set this field when responding
+ *     to raftify, which panics without it. In raftify's own response to a removal, it is empty
  * @param error the error message, or an empty string; invalid UTF-8 is replaced
  */
 public record ChangeConfigResponse(

@@ -20,9 +20,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * The two workers that run the event loops and the storage writers of all nodes on a host. They have no threads of
- * their own: {@link HostPools} gives each a thread, and a simulation calls them directly. Neither needs to run unless
- * it is woken or its {@link Agent#restNanos} have passed.
+ * Runs the event loops and the storage writers of all Raft nodes in one process (a host). One worker runs all event
+ * loops, and a second worker runs all storage writers. {@link HostPools} gives each of the two workers a thread,
+ * whereas a simulation calls them directly. A worker needs to run only when it is woken or its {@link Agent#restNanos}
+ * have elapsed.
  */
 public final class HostAgents {
     private final Clock clock;
@@ -46,8 +47,8 @@ public final class HostAgents {
     }
 
     /**
-     * Sets the condition under which nodes that are added later count as overloaded. A simulation needs this, because
-     * its rounds take no time.
+     * Overrides the overload detection for nodes that are added after this call. A simulation needs this because
+     * overload is normally detected from elapsed time, and simulated work takes no time.
      */
     public void simulateOverload(BooleanSupplier condition) {
         isOverloaded = condition;
@@ -58,31 +59,44 @@ public final class HostAgents {
         flush.run();
     }
 
-    /** Returns the agent that runs every ready event loop, and then flushes once. It never blocks. */
+    /**
+     * Returns the non-blocking worker that runs each node's event loop that has work, and then flushes all outgoing
+     * messages together.
+     */
     public Agent loops() {
         return loops;
     }
 
-    /** Tells whether the calling thread is running event loops, and will flush afterwards. */
+    /**
+     * Checks whether the calling thread is currently running the nodes' event loops, and will therefore flush their
+     * outgoing messages afterward.
+     */
     boolean isInRoundOfLoops() {
         return loops.isBeforeAction();
     }
 
-    /** Returns the agent that runs every ready storage writer, around one sync. */
+    /**
+     * Returns the worker that runs each node's storage writer that has work, and syncs the shared log once for all
+     * their writes.
+     */
     public Agent storage() {
         return writes.agent();
     }
 
     /**
-     * Starts to run a node's event loop and storage writer. The caller runs the three agents of the result.
+     * Starts running a node's event loop and storage writer. The caller must run the node's other three workers, which
+     * the result provides: the applier, the snapshot writer and the entry reader.
      *
-     * @param onError receives what an agent throws past the node
+     * @param onError receives any exception from a worker that the node itself does not handle
      */
     public Node add(RaftNode node, NodeConfig config, Consumer<Throwable> onError) {
         return new Node(node, config, onError);
     }
 
-    /** One node on the host. Its workers do not need to be run while they are idle. */
+    /**
+     * A Raft node whose event loop and storage writer share threads with the other nodes in this process. It provides
+     * the node's remaining workers, which the caller must run whenever they have work.
+     */
     public final class Node {
         final Applier applier;
         final SnapshotWriter snapshotWriter;
@@ -110,7 +124,7 @@ public final class HostAgents {
                     agents.stream().filter(type::isInstance).findFirst().orElseThrow());
         }
 
-        /** Returns the agent that runs the state machine. */
+        /** Returns the worker that applies entries to this node's state machine. */
         public Agent applier() {
             return applier;
         }
@@ -123,14 +137,15 @@ public final class HostAgents {
             return limitedSnapshotWriter;
         }
 
-        /** Returns the agent that reads old entries. */
+        /** Returns the worker that reads uncached log entries from disk. */
         public Agent entryReader() {
             return find(EntryReader.class);
         }
 
         /**
-         * Stops scheduling a closed node, and lets its workers clean up on the calling thread. Waits for a round that
-         * is in progress. The caller must have stopped running the node's other workers.
+         * Stops scheduling a closed node, and lets its workers clean up on the calling thread. If the node's event loop
+         * or storage writer is currently running, this method waits for it. The caller must already have stopped
+         * running the node's other workers.
          */
         public void close() {
             leaveRounds();
@@ -150,8 +165,8 @@ public final class HostAgents {
         }
 
         /**
-         * Closes the state machine's pinned snapshots that were never written. Call this after {@link #leaveRounds}. It
-         * may block.
+         * Releases the views of the state that the state machine captured for snapshots that were never written. Call
+         * this after {@link #leaveRounds}. It may block.
          */
         void closeViews() {
             loop.closeViews();

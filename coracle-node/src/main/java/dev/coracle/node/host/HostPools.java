@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads of a host: one for all event loops, one for all storage writers, and a growing pool for each {@link Kind} of
- * work that may block. Thread-safe.
+ * The threads that all Raft nodes in one process (a host) share. One thread runs all event loops, and one runs all
+ * storage writers. Each {@link Kind} of potentially blocking work has its own thread pool, which grows on demand. This
+ * class is thread-safe.
  */
 public final class HostPools implements AutoCloseable {
     /**
@@ -46,13 +47,13 @@ public final class HostPools implements AutoCloseable {
          */
         SLOW(3, MAX_THREADS),
         /**
-         * The pool for work that must continue even if all state machines block: timers, log maintenance, and the
-         * host's own groups.
+         * The pool for work that must continue even if all application state machines block: timers, log maintenance,
+         * and the host's internal Raft groups.
          */
         RESERVED(2, 64),
         /**
-         * The pool for the codecs and command checks of groups with a dedicated apply thread. They must neither wait
-         * for other state machines nor delay timers.
+         * The pool that runs codecs and command validation for Raft groups that have a dedicated apply thread. It is
+         * separate so that this work neither waits for other groups' state machines nor delays timers.
          */
         CODEC(2, MAX_THREADS),
 
@@ -117,7 +118,10 @@ public final class HostPools implements AutoCloseable {
         return Objects.requireNonNull(pools.get(kind));
     }
 
-    /** Starts the threads of the {@link HostAgents}, and the log's housekeeping. Called once. */
+    /**
+     * Starts the shared event loop thread, the shared storage thread, and the log's background maintenance. Call this
+     * only once.
+     */
     public synchronized void start(LogStore log, Runnable flush) {
         Check.that(agents == null && !closed, "the pools were started or closed before");
         GrowingPool appliers = pool(Kind.APPLY);
@@ -134,10 +138,11 @@ public final class HostPools implements AutoCloseable {
     }
 
     /**
-     * Runs an agent on a pool, whenever it is woken or its {@link Agent#restNanos} have passed.
+     * Schedules a worker on a thread pool. The worker runs whenever it is woken or its {@link Agent#restNanos} have
+     * elapsed.
      *
-     * @param onAgentError called if the agent throws, which removes it
-     * @return what removes the agent after one more call of {@code doWork}, without waiting
+     * @param onAgentError called if the worker throws an exception, after which the worker is not run again
+     * @return a non-blocking action that unschedules the worker after one final call of {@code doWork}
      */
     public Runnable add(Kind kind, Agent agent, Consumer<Throwable> onAgentError) {
         return pool(kind).add(agent, FOREVER_NANOS, onAgentError)::finish;
@@ -149,11 +154,14 @@ public final class HostPools implements AutoCloseable {
     }
 
     /**
-     * Runs a node's agents, except for its housekeeping.
+     * Starts running a node's workers on the shared threads. The log's background maintenance is excluded, because all
+     * nodes share it.
      *
-     * @param reserved whether the node gets an applier thread of its own, and the reserved pool for its slow work
-     * @return a handle whose {@code close} stops the node and waits for its agents. It abandons those that are inside the
-     *     state machine after five seconds, and needs no free thread of the pool for slow work.
+     * @param reserved whether the node gets a dedicated apply thread, and uses {@link Kind#RESERVED} instead of
+     *     {@link Kind#SLOW} for slow work
+     * @return a handle whose {@code close} stops the node and waits for its workers. A worker that is still inside the
+     *     state machine after five seconds is abandoned. Closing works even if all threads of the {@link Kind#SLOW}
+     *     pool are busy.
      */
     public synchronized AutoCloseable run(
             RaftNode node, NodeConfig config, boolean reserved, Consumer<Throwable> onNodeError) {
@@ -170,8 +178,8 @@ public final class HostPools implements AutoCloseable {
     }
 
     /**
-     * Waits until log and network are no longer used. All nodes must have stopped. Other agents and tasks still run, and
-     * their threads end when they are idle.
+     * Stops the shared threads that use the log and the network, and waits for them. All nodes must have stopped first.
+     * Other workers and tasks keep running on the pools, whose threads exit when they become idle.
      */
     @Override
     public synchronized void close() {
@@ -233,8 +241,8 @@ public final class HostPools implements AutoCloseable {
             if (ownApplier != null) {
                 ownApplier.close();
             }
-            // Close the pinned snapshots on another thread, because that may hang. Avoid the slow-work pool, which may
-            // be fully occupied by stopping replicas.
+            // Release the state machine's unwritten snapshots on another thread, because that may hang. Do not use the
+            // SLOW pool, because all its threads may be busy stopping replicas.
             Handle views = pool(ownApplier == null ? Kind.APPLY : Kind.RESERVED).execute(hosted::closeViews);
             awaitOrAbandon(views, hosted.snapshotWriter, clock.nanoTime() + CLOSE_TIMEOUT_NANOS);
             entryReader.awaitEnd();

@@ -54,8 +54,8 @@ public final class Applier extends ApplicationAgent {
     private final ApplierActivity activity;
 
     /**
-     * Whether this applier runs on a real thread rather than in the simulator. Only then may several replies share one
-     * socket write or thread wake-up, because {@link Burst}, which combines them, needs a real timer.
+     * Whether this applier runs on a real thread rather than in the simulator. Replies are batched with {@link Burst}
+     * only on a real thread, because batching needs a real timer.
      */
     private boolean hasRealThread;
 
@@ -89,8 +89,8 @@ public final class Applier extends ApplicationAgent {
     }
 
     /**
-     * Tells this applier that a dedicated thread is about to run it, rather than the simulator. Several replies may
-     * then share one socket write or thread wake-up. {@link Burst} does that sharing, and needs a real timer.
+     * Tells this applier that it will run on a real thread rather than in the simulator. This enables batching of
+     * replies with {@link Burst}, which needs a real timer.
      */
     public void onRealThread() {
         hasRealThread = true;

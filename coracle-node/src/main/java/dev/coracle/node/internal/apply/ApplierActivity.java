@@ -26,9 +26,8 @@ public final class ApplierActivity {
     }
 
     /**
-     * The number of state machine calls begun so far. The plain fields {@code step} and {@code index} describe the
-     * latest call. They are written before this counter, which publishes them to other threads. They do not change
-     * while a call hangs.
+     * The number of state machine calls started so far. Writing this counter also publishes the non-volatile fields
+     * {@code step} and {@code index}, which describe the latest call, so those fields must be written first.
      */
     private final AtomicLong steps = new AtomicLong();
 
@@ -58,7 +57,7 @@ public final class ApplierActivity {
         thread.lazySet(null);
     }
 
-    /** Tells whether a thread is in the state machine. If not, its work may be waiting for a thread. */
+    /** Checks whether a thread is currently executing a call into the state machine. */
     public boolean isInCall() {
         return thread.get() != null;
     }
