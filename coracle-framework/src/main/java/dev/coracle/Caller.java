@@ -45,8 +45,8 @@ public interface Caller extends AutoCloseable {
     }
 
     /**
-     * Returns a client for raftify's gRPC service at the given address. Only the real network supports this service,
-     * which is needed for clusters that use the raft-rs dialect.
+     * Returns a client for the gRPC service of raftify, a Rust Raft framework, at the given address. Clusters that use
+     * the raft-rs wire protocol need this service. Simulated networks do not support it.
      *
      * @throws IllegalArgumentException if the address is invalid
      * @throws UnsupportedOperationException if this network does not support the service

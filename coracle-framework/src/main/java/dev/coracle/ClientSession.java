@@ -78,8 +78,8 @@ public final class ClientSession<C, R extends @Nullable Object> implements Propo
     }
 
     /**
-     * Replicates a command with an idempotency key. The key replaces the sequence number, so the command is not part of
-     * this session.
+     * Replicates a command and applies it at most once for the given idempotency key. Duplicates are detected by that
+     * key, so the command does not use one of this session's sequence numbers.
      *
      * @return a future that completes with the state machine's result, or fails with a {@link RaftException}
      */
@@ -94,7 +94,8 @@ public final class ClientSession<C, R extends @Nullable Object> implements Propo
     }
 
     /**
-     * Permanently closes this session and frees its slot in the cluster. Commands that are still in flight may fail.
+     * Permanently closes this session, so that the cluster no longer stores it. Commands that are still in flight may
+     * fail.
      *
      * @return a future that completes when the session has been closed
      */

@@ -182,12 +182,14 @@ public final class ClusterClient implements AutoCloseable {
 
     /**
      * Writes a backup of the cluster to a stream, in the format of {@link Raft#backup}, and blocks until it is
-     * complete. The backup comes from the first member that can provide one. This method waits up to an hour for the
-     * member's snapshot, and up to a minute for each MiB of data. If a member stops or hangs after it was asked, no
-     * further member is tried.
+     * complete.
+     *
+     * <p>The members are tried in order until one can provide a backup. This method waits up to an hour for that member
+     * to take a snapshot, and up to a minute for each MiB of data. If a member stops or hangs after it has received the
+     * request, the backup fails without trying another member.
      *
      * @param out the stream to write to, which is not closed
-     * @throws IOException if writing fails, or with the error of the last member that was tried
+     * @throws IOException if writing to the stream fails, or if no member provides a backup
      */
     public void backup(OutputStream out) throws IOException {
         BackupReceiver.receive(calls, out);
@@ -203,8 +205,8 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Collects a status report from every member. An unresponsive member gets a report that states why it did not
-     * respond.
+     * Collects a status report from every member. If a member does not respond, its report contains only the reason for
+     * the failure.
      *
      * @return a future that completes with the reports sorted by member ID, or fails with an {@link IOException} if no
      *     member responds
@@ -246,8 +248,9 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Raises the minimum Coracle format level, the minimum application version, or both, that the cluster requires.
-     * <b>Afterward, members with older versions cannot start.</b> The request is safe to retry.
+     * Raises the minimum versions that every member must support: Coracle's data format version (format level), the
+     * application version, or both. <b>Afterward, members with older versions cannot start.</b> The request is safe to
+     * retry.
      *
      * @param level the format level to require, or 0 to leave it unchanged
      * @param applicationVersion the application version to require, or 0 to leave it unchanged
@@ -279,8 +282,10 @@ public final class ClusterClient implements AutoCloseable {
 
     /**
      * Removes a member from the cluster, as described for {@link Raft#remove}. If the member is the leader, it
-     * transfers its leadership first. Removing a host with many groups may take longer than the default
-     * {@link Builder#requestTimeout}; {@link HostClient#remove} allows for that.
+     * transfers its leadership first.
+     *
+     * <p>To remove a host that runs many groups, prefer {@link HostClient#remove}, which has a longer timeout than
+     * {@link Builder#requestTimeout}.
      *
      * @return a future that completes when the member has been removed
      */

@@ -39,25 +39,27 @@ public interface Codec<T extends @Nullable Object> {
     T decode(byte[] bytes);
 
     /**
-     * Marks a codec that cannot read the null marker that {@link #nullable} adds. If the members encode results with
-     * {@code nullable}, a {@link RaftClient} strips the marker before it calls such a codec. Any other codec receives
-     * the bytes unchanged, because it may handle the marker itself.
+     * A marker interface for a codec that does not support {@code null}.
+     *
+     * <p>Members may encode their results with {@link #nullable}, which puts a prefix byte before each non-null value.
+     * If a {@link RaftClient}'s result codec implements this interface, the client removes that prefix before it calls
+     * the codec. Any other codec receives the bytes unchanged, because it may handle the prefix itself.
      *
      * @param <T> the type of the values
      */
     interface Plain<T> extends Codec<T> {}
 
     /**
-     * A command codec whose format evolves with Coracle's releases, such as the store's codec. Members and clients send
-     * a command only after the cluster requires the command's format level. For Coracle's own modules; applications use
-     * {@link RaftBuilder#commandVersion} instead.
+     * A command codec that knows which version of Coracle's data format (format level) each command needs. Members and
+     * clients send a command only after the cluster has made that level the minimum for all its members. For Coracle's
+     * own modules, such as the store; applications use {@link RaftBuilder#commandVersion} instead.
      *
      * @param <T> the type of the commands
      */
     interface Leveled<T> extends Codec<T> {
         /**
-         * Returns the {@linkplain MemberReport#formatLevel format level} that the command requires, or 0 if that level
-         * is below 5. This method must be fast.
+         * Returns the minimum {@linkplain MemberReport#formatLevel format level} (data format version) that a member
+         * needs to apply the command. Returns 0 for commands that need a level below 5. This method must be fast.
          */
         int levelOf(T command);
     }
@@ -156,7 +158,7 @@ public interface Codec<T extends @Nullable Object> {
             }
 
             @Override
-            @SuppressWarnings("NullAway") // The checker does not see that this codec's values may be null.
+            @SuppressWarnings("NullAway") // NullAway does not recognize that this codec's values may be null.
             public @Nullable Void decode(byte[] bytes) {
                 if (bytes.length != 0) {
                     throw new IllegalArgumentException("nothing: " + bytes.length + " bytes, must be 0");

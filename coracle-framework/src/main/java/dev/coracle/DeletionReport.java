@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Reports the pending events, messages and timers that were discarded when a group or a set of shards was deleted. */
+/**
+ * Reports the undelivered events, undelivered messages and pending timers that were discarded when a Raft group or a
+ * set of shards was deleted.
+ */
 public final class DeletionReport {
     private final boolean existed;
     private final Map<String, EffectsStatus> dropped;
@@ -26,28 +29,33 @@ public final class DeletionReport {
     }
 
     /**
-     * Returns the final status of each deleted group that still had pending events, messages or timers, keyed by group
-     * name. Some of those events and messages may have been delivered nevertheless.
+     * Returns the last status of each deleted group that still had pending events, messages or timers, keyed by group
+     * name. An event or message that is listed as pending may nevertheless have been delivered before the deletion.
      */
     public Map<String, EffectsStatus> dropped() {
         return dropped;
     }
 
     /**
-     * Returns the groups that may have lost more than {@link #dropped} reports, as a map from group name to reason.
-     * Such a group either did not respond, or had refused messages being returned to it.
+     * Returns the deleted groups for which {@link #dropped} may be incomplete, as a map from group name to reason.
+     * Either the group did not respond, or messages that it had sent were rejected and were still on their way back to
+     * it.
      */
     public Map<String, String> problems() {
         return problems;
     }
 
-    /** Returns the names of the groups whose losses are not fully known, which are the keys of {@link #problems}. */
+    /**
+     * Returns the names of the deleted groups that may have lost more events, messages or timers than this report
+     * lists. These names are the keys of {@link #problems}.
+     */
     public List<String> unanswered() {
         return List.copyOf(problems.keySet());
     }
 
     /**
-     * Returns one human-readable line for each loss, or an empty list if no events, messages or timers were discarded.
+     * Returns a human-readable description of the discarded events, messages and timers, as a list of lines. The list
+     * is empty if nothing was discarded.
      */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();

@@ -50,12 +50,15 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
     void checkpoint(Path target) throws Exception;
 
     /**
-     * Returns true if the storage engine never modifies the given file once it is part of a checkpoint; deleting the
-     * file is allowed. If {@link #checkpoint} hard-linked such a file, the checkpoint and the working directory share
-     * it. All other files are copied. The default returns false.
+     * Returns true if the given file is immutable: once the file is part of a checkpoint, the storage engine may delete
+     * it but never modifies it. The default returns false.
      *
-     * <p>Writing to a shared file corrupts the checkpoint, and the member stops when it detects that. Shared files are
-     * not verified at startup, so the engine must verify what it reads from them.
+     * <p>An immutable file that {@link #checkpoint} has hard-linked stays shared between the checkpoint and the working
+     * directory. All other files are copied.
+     *
+     * <p>Writing to a shared file corrupts the checkpoint, and the member stops when it detects the corruption. The
+     * member does not verify shared files at startup, so the storage engine must verify the data that it reads from
+     * them.
      *
      * @param file the file's path relative to the checkpoint directory, with {@code /} as the separator
      */
@@ -70,10 +73,12 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
     void close() throws Exception;
 
     /**
-     * Captures a canonical form of the state for {@link Raft#verify} to compare, which is needed because equal states
-     * can have different files. Members with equal states must write identical bytes, such as the content in a fixed
-     * order or a checksum that {@code apply} maintains. The default returns an empty optional, in which case
-     * {@link #snapshot} is compared if it is implemented.
+     * Captures a canonical form of the state, which {@link Raft#verify} compares across members. Checkpoint files
+     * cannot be compared, because equal states can have different files.
+     *
+     * <p>Members with equal states must write identical bytes, such as all data in a fixed order, or a checksum that
+     * {@code apply} maintains. The default returns an empty optional. Verification then compares the output of
+     * {@link #snapshot}, if that method is implemented.
      */
     default Optional<PinnedState> digest() {
         return Optional.empty();
@@ -99,8 +104,10 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
     }
 
     /**
-     * Signals that the machine cannot read or write its own files. Never throw it for a failure that a command or query itself
-     * causes, because a retried query would stop one member after another.
+     * Signals that the state machine cannot read or write its own files, which stops the member.
+     *
+     * <p>Never throw this exception for a failure that is caused by the command or query itself. The client retries the
+     * query on the next leader, so such a query would stop one member after another.
      */
     final class StorageFailedException extends UncheckedIOException {
         private static final long serialVersionUID = 1L;

@@ -62,8 +62,8 @@ public final class EntryInfo {
     }
 
     /**
-     * Returns the {@code Effects} that an {@code ActiveStateMachine} receives with this entry's command, or an empty
-     * optional for any other state machine.
+     * Returns the object through which an {@code ActiveStateMachine} emits events, sends messages and schedules timers
+     * while it applies this entry's command. For any other state machine, the result is empty.
      */
     public Optional<Effects<?>> effects() {
         return Optional.ofNullable(effects);
@@ -80,30 +80,34 @@ public final class EntryInfo {
     /**
      * Returns the leader's wall-clock time when it accepted the command, with millisecond precision. The timestamp is
      * the same on every member. It is absent in entries written by older versions, and in clusters that use the raft-rs
-     * dialect.
+     * wire protocol.
      *
-     * <p>Timestamps are not monotonic, because leaders have different clocks and clocks can be adjusted, so do not base
-     * a lock on them. In a group that uses effects or idempotency keys, a leader whose clock is far from the majority's
-     * uses the majority's time instead.
+     * <p>Timestamps are not monotonic, because leaders have different clocks and clocks can be adjusted. Do not base
+     * the expiry of a lock on them.
+     *
+     * <p>If the group uses events, messages, timers or idempotency keys, it also guards against a wrong clock: a leader
+     * whose clock is far from the majority's uses the majority's time instead.
      */
     public Optional<Instant> time() {
         return timeMillis == NO_TIME ? Optional.empty() : Optional.of(Instant.ofEpochMilli(timeMillis));
     }
 
     /**
-     * Returns the {@linkplain MemberReport#formatLevel format level} of Coracle that the cluster requires at this log
-     * entry, or 0 if there is none. The value is the same on every member, even after a snapshot, and no member with a
-     * lower level applies the entry.
+     * Returns the minimum {@linkplain MemberReport#formatLevel format level} (Coracle's data format version) that the
+     * cluster requires of its members at this log entry, or 0 if there is no minimum. The value is the same on every
+     * member, even on one that was restored from a snapshot. A member with a lower level never applies this entry.
      */
     public int requiredLevel() {
         return requiredLevel;
     }
 
     /**
-     * Returns the {@linkplain RaftBuilder#applicationVersion application version} that the cluster requires at this log
-     * entry, or 0 if there is none. The value is the same on every member and in every replay, and no older version
-     * applies the entry. A state machine can therefore use it to switch to new behavior at the same entry on all
-     * members.
+     * Returns the minimum {@linkplain RaftBuilder#applicationVersion application version} that the cluster requires of
+     * its members at this log entry, or 0 if there is no minimum.
+     *
+     * <p>The value is the same on every member and in every replay of the log, and a member with an older version never
+     * applies this entry. A state machine can therefore use the value to switch to new behavior at the same entry on
+     * all members.
      */
     public int requiredApplicationVersion() {
         return requiredApplicationVersion;

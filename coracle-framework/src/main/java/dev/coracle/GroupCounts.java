@@ -24,10 +24,10 @@ public record GroupCounts(int groups, int leading, int stalled, int leaderless, 
     }
 
     /**
-     * Returns the number of groups that have no working leader, and whose requests therefore fail.
+     * Returns the number of groups that have no working leader, and whose requests therefore fail. If any host
+     * responded without replica counts, the result includes only the groups whose leader is known to be stalled.
      *
-     * @param reports the reports of all hosts. If any host responded without counts, only groups known to be stalled
-     *     are counted
+     * @param reports the reports of all hosts
      */
     public static int unserved(List<MemberReport> reports) {
         int groups = 0;
@@ -43,8 +43,9 @@ public record GroupCounts(int groups, int leading, int stalled, int leaderless, 
             stalled += counts.stalled;
             withoutLeader += counts.leaderless + counts.stopped;
         }
-        // Hosts report at different times, so a leadership transfer can hide a leader. Cap the result by the number of
-        // replicas that know no leader.
+        // The hosts report at different times, so during a leadership transfer it is possible that no host reports
+        // leading the group. To avoid counting such a group, cap the result at the number of replicas that know no
+        // leader.
         return stalled + (complete ? Math.min(withoutLeader, Math.max(0, groups - led)) : 0);
     }
 }

@@ -4,15 +4,15 @@ import dev.coracle.internal.base.MemberIds;
 import java.util.List;
 
 /**
- * Describes how {@link HostClient#recover} rebuilds a group from one surviving replica. Commands that only the lost or
- * unresponsive replicas had stored are lost, even if they were acknowledged. Everything in the survivor's log is kept,
- * even if it was never acknowledged.
+ * Describes how {@link HostClient#recover} rebuilds a group from one surviving replica. The group keeps every command
+ * in that replica's log, even those that were never acknowledged. Commands that were stored only on lost or
+ * unresponsive replicas are lost, even if they were acknowledged.
  *
  * @param survivor the ID of the host whose replica has the most recent log
- * @param lastIndex the last index of the survivor's log
+ * @param lastIndex the last index of the surviving replica's log
  * @param lost the IDs of the hosts that were removed or whose replicas are damaged
- * @param silent the IDs of the unresponsive hosts that have a replica. Starting them before the recovery may save
- *     commands
+ * @param silent the IDs of the unresponsive hosts that have a replica. If these hosts are started before the recovery,
+ *     fewer commands may be lost
  */
 public record GroupRecovery(String group, long survivor, long lastIndex, List<Long> lost, List<Long> silent) {
     /** Creates a recovery description with unmodifiable copies of the lists. */
@@ -21,7 +21,7 @@ public record GroupRecovery(String group, long survivor, long lastIndex, List<Lo
         silent = List.copyOf(silent);
     }
 
-    /** Returns a description for operators of which replica survives and which commands may be lost. */
+    /** Returns a human-readable text that says which replica survives and which commands may be lost. */
     public String text() {
         return "\"" + group + "\" goes on from its replica on " + MemberIds.nameOf(survivor)
                 + ", whose log ends at entry "

@@ -33,7 +33,10 @@ public final class GroupRestore {
     /** The backup to read, or null when restoring an {@linkplain #empty empty} group. */
     private final @Nullable InputStream backup;
 
-    /** The group type if the backup contains a single group, or null for a backup of hosts. */
+    /**
+     * The name of the group's type if the backup contains a single group, or null if it is a backup of a whole cluster
+     * of hosts.
+     */
     private final @Nullable String type;
 
     /** The names of the groups to restore, or an empty set to restore all groups. */
@@ -64,7 +67,10 @@ public final class GroupRestore {
         this.lastEvents = lastEvents;
     }
 
-    /** Creates a request to restore all groups in a backup of hosts, with their original names and types. */
+    /**
+     * Creates a request to restore all groups from a multi-group backup, as written by {@link HostClient#backup}. The
+     * groups keep their original names and types.
+     */
     public static GroupRestore ofHosts(InputStream backup) {
         return new GroupRestore(backup, null, Set.of(), null, false, false, StoreRevisions.LARGE, last -> {});
     }
@@ -88,8 +94,8 @@ public final class GroupRestore {
     }
 
     /**
-     * Creates a request to reset an existing group or shard to an empty state, for when neither a replica nor a backup
-     * is left. It must be combined with {@link #replacing}.
+     * Creates a request to reset an existing group or shard to an empty state. Use it if all replicas of the group are
+     * lost and there is no backup. The request must be combined with {@link #replacing}.
      */
     public static GroupRestore empty(String group) {
         return new GroupRestore(
@@ -104,7 +110,7 @@ public final class GroupRestore {
     }
 
     /**
-     * Returns a request that restores only the named groups from a backup of hosts. The name of a set of shards selects
+     * Returns a request that restores only the named groups from a multi-group backup. Naming a set of shards selects
      * all its shards.
      *
      * @throws IllegalArgumentException if no name is given, or this request was not created by {@link #ofHosts}
@@ -118,8 +124,8 @@ public final class GroupRestore {
     }
 
     /**
-     * Returns a request that restores a single group or shard as a copy under a new name. The copy does not deliver the
-     * original's pending messages.
+     * Returns a request that restores a single group or shard as a copy under a new name. Outgoing messages that were
+     * still undelivered in the backup are not sent by the copy.
      */
     public GroupRestore as(String newName) {
         return new GroupRestore(
@@ -142,15 +148,18 @@ public final class GroupRestore {
         return new GroupRestore(backup, type, only, name, replaces, true, revisions, lastEvents);
     }
 
-    /** Returns a request with the given policy for the revision numbers at which restored stores continue. */
+    /**
+     * Returns a request with the given policy for choosing the next revision number of each restored key-value store.
+     */
     public GroupRestore revisions(StoreRevisions value) {
         return new GroupRestore(
                 backup, type, only, name, replaces, publishes, Objects.requireNonNull(value, "revisions"), lastEvents);
     }
 
     /**
-     * Returns a request that reports the last restored event of each group that uses effects. The listener is called on
-     * the restoring thread, after the restore has taken effect.
+     * Returns a request that tells the listener the last event that each restored group had emitted before the backup.
+     * Only groups that use events, messages or timers are reported. The listener is called on the thread that runs the
+     * restore, after the groups have been restored.
      */
     public GroupRestore onLastEvent(Consumer<LastEvent> listener) {
         return new GroupRestore(backup, type, only, name, replaces, publishes, revisions, lastEvents.andThen(listener));

@@ -3,11 +3,11 @@ package dev.coracle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine together with the logic that runs beside it, for one start of a replica; see
- * {@link GroupType#ofService}. For example, the store's service validates commands and proposes the expiry of leases.
- * For Coracle's own modules; applications do not need this interface.
+ * A replica's state machine together with supporting logic that runs outside it; see {@link GroupType#ofService}. For
+ * example, the key-value store's service validates commands and proposes the expiry of leases. A new instance is
+ * created each time the replica starts. For Coracle's own modules; applications do not need this interface.
  *
- * <p>The futures of a service's replicas, and of its client on the host, complete on
+ * <p>Futures returned by such a replica, or by the host's client for its group, complete on
  * {@linkplain World.Threads#reserved reserved} threads rather than on the host's
  * {@link RaftHostBuilder#callbackExecutor}.
  *

@@ -47,8 +47,9 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      *
      * @param name the type's name, which must be the same on all hosts and clients: 1 to 100 ASCII letters, digits,
      *     dots, hyphens and underscores, beginning with a letter or digit
-     * @param machines creates an empty state machine for the given group name, each time a replica starts. At startup,
-     *     a host also calls it for the first group of each declaration, and fails to start if it throws
+     * @param machines creates an empty state machine for the given group name, each time a replica starts. To detect
+     *     errors early, a starting host also calls this function once for each group or set of shards that it declares,
+     *     and fails to start if the function throws
      */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> of(
             String name, Function<String, ? extends S> machines, Codec<C> commands, Codec<R> results) {
@@ -57,8 +58,9 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Creates a group type like {@link #of} whose replicas each run a {@link GroupService}, with {@link #ownApplier}
-     * enabled. For Coracle's own modules; applications do not need this method.
+     * Creates a group type like {@link #of}, but each replica runs a {@link GroupService}: a state machine with
+     * supporting logic. Each replica applies commands on a dedicated thread; see {@link #ownApplier}. For Coracle's own
+     * modules; applications do not need this method.
      *
      * @param services creates a service in the host's runtime environment, each time a replica starts
      */
@@ -105,8 +107,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Returns an address for sending messages to the named group or set of shards of this type. Set
-     * {@link #commandVersion} first, because the recipient captures that setting.
+     * Returns an address for sending messages to the named group or set of shards of this type. The address keeps this
+     * type's current {@link #commandVersion} function, so configure that function before calling this method.
      */
     public Recipient<C> recipient(String name) {
         return new Recipient<>(name, name(), type.template().commands, type.template().commandVersion, -1);
@@ -116,10 +118,11 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      * Returns a copy of this type with the given number of replicas per group (the replication factor). By default,
      * every host has a replica. The hosts place the replicas automatically, and move them when hosts join or leave.
      *
-     * <p>Existing groups adopt a changed number once all hosts are configured with it. After this setting has been
-     * used, hosts whose Coracle version does not support it cannot join or rejoin.
+     * <p>If the number is changed, existing groups adopt it once all hosts are configured with the new number. After a
+     * cluster has used this setting, hosts whose Coracle version does not support it cannot join or rejoin.
      *
-     * @param value from 1 to 32, usually 3. Groups have fewer replicas while there are not enough hosts
+     * @param value the number of replicas, from 1 to 32 and usually 3. Groups have fewer replicas while there are not
+     *     enough hosts
      */
     public GroupType<C, R, S> replicas(int value) {
         if (value < 1 || value > CatalogueState.MAX_HOSTS) {
@@ -131,8 +134,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Returns a copy of this type with the given cluster kind, as described for {@link RaftBuilder#kind}. A group keeps
-     * the kind with which it was first declared.
+     * Returns a copy of this type with the given cluster kind, which identifies the application that its groups run;
+     * see {@link RaftBuilder#kind}. Changing the kind does not affect existing groups.
      */
     public GroupType<C, R, S> kind(ClusterKind value) {
         return with(builder -> builder.kind(value));
@@ -147,44 +150,47 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Returns a copy of this type with a function that gives the {@link RaftHostBuilder#applicationVersion} that each
-     * command requires, as described for {@link RaftBuilder#commandVersion}.
+     * Returns a copy of this type with a function that returns the minimum {@link RaftHostBuilder#applicationVersion}
+     * needed to apply a command, as described for {@link RaftBuilder#commandVersion}.
      */
     public GroupType<C, R, S> commandVersion(ToIntFunction<? super C> value) {
         return with(builder -> builder.commandVersion(value));
     }
 
     /**
-     * Returns a copy of this type with a function that gives the Coracle format level that each command requires, as
-     * described for {@link RaftBuilder#commandLevel}. For Coracle's own modules; applications do not need this method.
+     * Returns a copy of this type with a function that returns the minimum Coracle data format version (format level)
+     * needed to apply a command, as described for {@link RaftBuilder#commandLevel}. For Coracle's own modules;
+     * applications do not need this method.
      */
     public GroupType<C, R, S> commandLevel(ToIntFunction<? super C> value) {
         return with(builder -> builder.commandLevel(value));
     }
 
     /**
-     * Returns a copy of this type whose effects are enabled from the given {@link RaftHostBuilder#applicationVersion}
-     * onward, as described for {@link RaftBuilder#effectsSince}.
+     * Returns a copy of this type whose state machine may use effects (events, messages and timers) only once all hosts
+     * run at least the given {@link RaftHostBuilder#applicationVersion}, as described for
+     * {@link RaftBuilder#effectsSince}.
      */
     public GroupType<C, R, S> effectsSince(int value) {
         return with(builder -> builder.effectsSince(value));
     }
 
     /**
-     * Returns a copy of this type with a per-group memory limit for pending effects, as described for
-     * {@link RaftBuilder#maxEffectBytes}.
+     * Returns a copy of this type with a per-group memory limit, in bytes, for pending effects (undelivered events and
+     * messages, and timers), as described for {@link RaftBuilder#maxEffectBytes}.
      *
-     * <p>By default, all groups on a host share three budgets of a quarter of the heap each: one for events and
-     * messages, one for timers, and one for idempotency keys. A single group may use a quarter of what the other groups
-     * leave free in each budget.
+     * <p>By default, all groups on a host share three memory budgets: one for events and messages, one for timers, and
+     * one for idempotency keys. Each budget is a quarter of the heap. A single group may use a quarter of the part of a
+     * budget that the other groups are not using.
      */
     public GroupType<C, R, S> maxEffectBytes(long value) {
         return with(builder -> builder.maxEffectBytes(value));
     }
 
     /**
-     * Returns a copy of this type with a predicate that identifies commands that add no effects. A group accepts such
-     * commands, including as messages, even when it has reached its limit for pending effects.
+     * Returns a copy of this type with a predicate that identifies commands that never emit events, send messages or
+     * schedule timers. A group accepts such commands even when its pending events, messages and timers have reached
+     * their memory limit. This also applies to commands that arrive as messages from other groups.
      *
      * @see RaftBuilder#addsNoEffects
      */
@@ -219,8 +225,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
 
     /**
      * Returns a copy of this type that takes a snapshot after the given number of log entries, as described for
-     * {@link RaftBuilder#snapshotEntries}. For an in-memory state machine, the default drops to 5,000 entries once the
-     * last snapshot is a second old.
+     * {@link RaftBuilder#snapshotEntries}. By default, a group with an in-memory state machine takes a snapshot after
+     * only 5,000 entries, provided that its last snapshot is at least a second old.
      */
     public GroupType<C, R, S> snapshotEntries(long value) {
         return with(builder -> builder.snapshotEntries(value));
@@ -265,11 +271,11 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Returns a copy of this type that declares an additional codec for stored data, whose schema is checked at startup
-     * like that of the {@link #stateCodec}.
+     * Returns a copy of this type that declares an additional codec for stored data. At startup, the host checks that
+     * the codec's schema is compatible with the stored data, as it does for the {@link #stateCodec}.
      *
-     * <p>A type with such codecs also remembers fields that were removed from its records, and rejects a different
-     * field in the same position.
+     * <p>Declaring such a codec also makes the check stricter: the host remembers fields that were removed from this
+     * type's records, and refuses to start if a different field takes the position of a removed one.
      *
      * @param role a stable name for the codec, such as {@code bookings}, which identifies it across versions and in
      *     error messages
@@ -325,9 +331,9 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
     }
 
     /**
-     * Returns a copy of this type that sets whether each replica applies commands on a dedicated thread, so that it
-     * never waits for other groups' state machines. Enable this for the few groups that others depend on, such as
-     * locks. By default, a host's groups share a thread pool.
+     * Returns a copy of this type that specifies whether each replica applies commands on a dedicated thread. By
+     * default, a host's groups share a thread pool, so a slow state machine can delay other groups. Enable this option
+     * for the few groups that others depend on, such as a group that manages locks.
      */
     public GroupType<C, R, S> ownApplier(boolean value) {
         return new GroupType<>(new GroupTypeSettings<>(

@@ -54,9 +54,10 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>Like a {@link RaftClient}, it never switches to a different cluster. A group that is overloaded or blocked, or
- * whose codec blocks, does not delay other groups. If the hosts use {@link RaftHostBuilder#certificateRoles}, all
- * methods except {@link #client}, {@link #shards} and {@link #members} require an administrator's certificate.
+ * <p>Once the client has reached a cluster, it never switches to a different one. A group that is overloaded or
+ * blocked, or whose codec blocks, does not delay requests to other groups. If the hosts use
+ * {@link RaftHostBuilder#certificateRoles}, all methods except {@link #client}, {@link #shards} and {@link #members}
+ * require an administrator's certificate.
  */
 public final class HostClient implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -156,9 +157,11 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Sets the maximum total size, in bytes, of in-flight requests to all groups. A single group may use a quarter
-         * of what the other groups leave free. The default is 64 MiB. The limit is raised to at least 16 times the
-         * largest {@link GroupType#maxEntryBytes} in use.
+         * Sets the maximum total size, in bytes, of in-flight requests to all groups. The default is 64 MiB. A single
+         * group may use a quarter of the capacity that the other groups are not using.
+         *
+         * <p>If the value is less than 16 times the largest {@link GroupType#maxEntryBytes} of the groups in use, the
+         * client uses that larger limit instead.
          */
         public Builder maxPendingBytes(long value) {
             if (value <= 0) {
@@ -247,11 +250,12 @@ public final class HostClient implements AutoCloseable {
      * @throws IllegalArgumentException if the name is not a valid name for a set of shards
      * @throws RaftException if no shards with this name, type and kind exist, or no host responds in time
      */
-    @SuppressWarnings("unchecked") // The shards were made for the same type.
+    @SuppressWarnings("unchecked") // Safe: the cached shards have the same group type.
     public <C, R extends @Nullable Object> Shards<C, R> shards(String name, GroupType<C, R, ?> type) {
         KnownShards known = knownShards.get(name);
         if (known != null && known.isDeleted().getAsBoolean()) {
-            // One shard was deleted, so drop the whole set. The clients of the other shards may not have noticed yet.
+            // One shard has been deleted, so remove the whole set from the cache, even if the clients of the other
+            // shards have not noticed the deletion yet.
             forget(name);
         } else if (known != null && known.type().equals(type)) {
             return (Shards<C, R>) known.shards();
@@ -308,7 +312,8 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Deletes a group or a set of shards like {@link #delete}, and reports what was still pending.
+     * Deletes a group or a set of shards like {@link #delete}, and reports the undelivered events, undelivered messages
+     * and pending timers that were deleted with it.
      *
      * @return a future that completes with a report of the events, messages and timers that were discarded
      */
@@ -356,11 +361,11 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Rebuilds a group that has lost its majority like {@link #recover(String)}, and reports the last event that
-     * survived. <b>Acknowledged commands may be lost.</b>
+     * Rebuilds a group that has lost its majority like {@link #recover(String)}, and reports the last of the group's
+     * emitted events that the recovery preserved. <b>Acknowledged commands may be lost.</b>
      *
-     * @param onLastEvent called before the future completes, if the group uses effects. Hosts of release 4d560711 do
-     *     not report the last event
+     * @param onLastEvent receives that event before the future completes. It is not called if the group uses no events,
+     *     messages or timers, or if the hosts run release 4d560711
      * @return a future that completes with a description of the recovery
      */
     public CompletableFuture<GroupRecovery> recover(String group, Consumer<LastEvent> onLastEvent) {
@@ -434,9 +439,11 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Cancels and reverts the replica move that is in progress for a group. The hosts avoid the move's target for this
-     * group for 120 election timeouts, and choose another host if the group needs one. If the move cannot be canceled,
-     * the returned future fails with an {@link IOException} that gives the reason.
+     * Cancels and reverts the replica move that is in progress for a group. For the next 120 election timeouts, the
+     * group gets no replica on the host that was the move's target. If the group needs a new replica in that time,
+     * another host is chosen.
+     *
+     * <p>If the move cannot be canceled, the returned future fails with an {@link IOException} that gives the reason.
      */
     public CompletableFuture<@Nullable Void> cancelMove(String group) {
         return placement.cancelMove(group);
@@ -507,8 +514,9 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Raises the minimum Coracle format level, the minimum application version, or both, that the cluster requires.
-     * <b>Afterward, hosts with older versions cannot start.</b> The request is safe to retry.
+     * Raises the minimum versions that every host must support: Coracle's data format version (format level), the
+     * application version, or both. <b>Afterward, hosts with older versions cannot start.</b> The request is safe to
+     * retry.
      *
      * @param level the format level to require, or 0 to leave it unchanged
      * @param applicationVersion the application version to require, or 0 to leave it unchanged
@@ -530,7 +538,8 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Finds pairs of groups that disagree about the messages between them after a restore or a recovery.
+     * Finds message gaps: pairs of groups in which the sender and the recipient disagree about which messages have been
+     * delivered. A gap can arise when one of the two groups is restored from a backup or recovered.
      *
      * @return a future that completes with the gaps, or fails with an {@link IOException} if no majority of the hosts
      *     is available
@@ -540,8 +549,9 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * {@linkplain EffectsControl#acceptGap Accepts} all message {@link #gaps} between groups, so that delivery resumes.
-     * Call this method again as long as the report lists problems.
+     * {@linkplain EffectsControl#acceptGap Accepts} all message {@link #gaps}, so that delivery between the affected
+     * groups resumes. A gap is a disagreement between two groups, after a restore or recovery, about which messages
+     * have been delivered. If the returned report lists problems, call this method again.
      *
      * @return a future that completes with a report of the accepted gaps
      */
@@ -582,8 +592,10 @@ public final class HostClient implements AutoCloseable {
     /**
      * Writes a backup of all groups to a stream, in the format of {@link RaftHost#backup}, and blocks until it is
      * complete. Each group is read from the first responding host that runs it, with the timeouts of
-     * {@link ClusterClient#backup}. If no majority of the hosts is available, this method logs the warnings that
-     * {@link #backupMatching} would return.
+     * {@link ClusterClient#backup}.
+     *
+     * <p>If no majority of the hosts is available, the backup may be missing some groups, and this method logs a
+     * warning. To receive such warnings as a list, use {@link #backupMatching}.
      *
      * @param out the stream to write to, which is not closed
      * @throws IOException if writing fails or a group cannot be backed up
@@ -596,9 +608,11 @@ public final class HostClient implements AutoCloseable {
      * Writes a backup of the groups whose names match a predicate, including groups that are created during the backup.
      * The format is that of {@link RaftHost#backup}.
      *
-     * @return an empty list, or warnings if no majority of the hosts is available. The first warning says that the list
-     *     of groups is unconfirmed, and the others name the message senders and recipients that are missing from the
-     *     backup
+     * <p>If no majority of the hosts is available, the list of groups cannot be confirmed to be current. The backup is
+     * still written, and the first returned warning reports this. Further warnings name groups that are missing from
+     * the backup although they exchange messages with groups in it.
+     *
+     * @return the warnings, or an empty list if a majority of the hosts is available
      * @throws IOException if writing fails or a group cannot be backed up
      */
     public List<String> backupMatching(Predicate<String> wanted, OutputStream out) throws IOException {
@@ -606,8 +620,9 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Writes a backup of the named groups in the format of {@link RaftHost#backup}, for example to leave out a group
-     * that has stopped. A restore needs all shards of a set, but can take them from several backups.
+     * Writes a backup of the named groups in the format of {@link RaftHost#backup}. Use this method, for example, to
+     * leave out a group that has stopped. To restore a set of shards later, all its shards are needed, but they may
+     * come from different backups.
      *
      * @throws IllegalArgumentException if one of the groups does not exist
      * @throws IOException if writing fails or a group cannot be backed up
@@ -638,7 +653,7 @@ public final class HostClient implements AutoCloseable {
 
     /**
      * Removes a host from all groups and then from the cluster, as described for {@link RaftHost#remove}. The timeout
-     * is nine times {@link Builder#requestTimeout}, which allows for 256 replicas.
+     * is nine times {@link Builder#requestTimeout}, so that there is enough time to remove a host with 256 replicas.
      *
      * @return a future that completes when the host has been removed
      */

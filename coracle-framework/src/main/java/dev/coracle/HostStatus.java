@@ -40,8 +40,9 @@ public record HostStatus(long id, List<Member> hosts, List<GroupStatus> groups) 
     }
 
     /**
-     * Returns the groups that most need an operator's attention, worst first. The order is: no known leader, stopped,
-     * has warnings, not ready, tolerates no failure, and finally the most unapplied entries.
+     * Returns the groups that most need an operator's attention, worst first. Groups without a known leader come first,
+     * followed by groups that have stopped, have warnings, are not ready, or cannot tolerate another failure. Ties are
+     * sorted by the number of unapplied entries, highest first.
      *
      * @param limit the maximum number of groups to return, not negative
      */

@@ -38,8 +38,9 @@ import org.jspecify.annotations.Nullable;
  * member may be running: the inspector only reads, takes no lock, and holds one entry in memory at a time.
  *
  * <p>{@link #logs} and {@link #metadata} return a process exit code: 0 for a healthy log, 1 for a damaged or unreadable
- * log, and 2 if there is no log. Diagnostics go to {@code notes}, one line per call. They give the log's location, and
- * report damage or a torn tail, which the log of a running member may appear to have.
+ * log, and 2 if there is no log. They pass diagnostic messages to their {@code notes} argument, one line at a time.
+ * These messages give the log's location, and report any damage or incomplete last record. The last record may also
+ * appear incomplete because a running member is still writing it.
  *
  * @param <C> the type of the commands
  */
@@ -49,10 +50,16 @@ public final class Inspector<C> {
     private final EntryFormatter<? super C> formatter;
     private final @Nullable SnapshotFormatter snapshotFormatter;
 
-    /** The inspectors for other kinds of cluster, keyed by the kind's string form. */
+    /**
+     * The inspectors that handle the data directories of other applications, keyed by the string form of the
+     * {@link ClusterKind}.
+     */
     private final SortedMap<String, Inspector<?>> others;
 
-    /** The group to show from a host's directory, or null for the root group. */
+    /**
+     * The name of the group to show from a host's data directory, or null for the root group, which stores the
+     * cluster's list of groups.
+     */
     private final @Nullable String group;
 
     private final Disk disk = new FileDisk();
@@ -105,8 +112,9 @@ public final class Inspector<C> {
     }
 
     /**
-     * Returns an inspector that delegates data directories of the given cluster kind to another inspector. If a
-     * directory records no kind, the other inspector is tried for entries that this one cannot decode.
+     * Returns an inspector that delegates to {@code other} for the data directories of the given cluster kind. If a
+     * directory does not record its cluster kind, this inspector decodes each entry first, and {@code other} is tried
+     * if that fails.
      */
     public Inspector<C> or(ClusterKind kind, Inspector<?> other) {
         SortedMap<String, Inspector<?>> more = new TreeMap<>(others);
@@ -115,8 +123,8 @@ public final class Inspector<C> {
     }
 
     /**
-     * Returns an inspector that shows the named group in a {@link RaftHost}'s directory, instead of the host's root
-     * group.
+     * Returns an inspector that shows the named group in a {@link RaftHost}'s data directory. By default, an inspector
+     * shows the root group, which stores the cluster's list of groups.
      *
      * @param name the group's name, such as {@code orders} or {@code carts/7}
      */
@@ -124,7 +132,7 @@ public final class Inspector<C> {
         return new Inspector<>(codec, formatter, snapshotFormatter, others, name);
     }
 
-    /** Returns the inspectors to try on a log, in order. */
+    /** Returns the inspectors whose codecs may be able to decode the given log, in the order in which to try them. */
     private List<Inspector<?>> candidates(InspectedLog found) {
         if (found.file() == null) {
             return List.of(this);
@@ -209,8 +217,8 @@ public final class Inspector<C> {
                 }
             }
         } catch (IOException | RuntimeException e) {
-            // If the directory records no cluster kind, the snapshot may belong to another application, so the failure
-            // is not reported.
+            // Report an unreadable snapshot only if the directory records its cluster kind. Otherwise, the snapshot may
+            // simply belong to another application.
             if (!found.kind().equals(ClusterKinds.NONE)) {
                 notes.accept("the state in the newest snapshot cannot be read: " + e);
             }

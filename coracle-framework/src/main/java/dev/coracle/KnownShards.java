@@ -2,5 +2,8 @@ package dev.coracle;
 
 import java.util.function.BooleanSupplier;
 
-/** The cached clients for a set of shards. After a shard is deleted, the next caller gets new clients. */
+/**
+ * A cache entry with the clients for one set of shards. Once {@code isDeleted} reports that a shard has been deleted,
+ * the entry must be replaced.
+ */
 record KnownShards(GroupType<?, ?, ?> type, Shards<?, ?> shards, BooleanSupplier isDeleted) {}

@@ -16,10 +16,10 @@ public interface LogStoreFactory {
      * Opens a member's log, or creates it if it does not exist. Called once per start of the member, after its data
      * directory has been locked.
      *
-     * @param directory a directory reserved for the log. It does not exist at the first start, and an existing log must
-     *     have files in it
-     * @param snapshots the member's snapshots, from which the log recovers the latest one
-     * @return the log, for group 0; the member closes it
+     * @param directory a directory reserved for the log, which does not exist at the first start. The implementation
+     *     must keep at least one file in it once the log has been created
+     * @param snapshots the member's snapshot store, from which the log reads the latest snapshot during recovery
+     * @return the log, which must use group ID 0; the member closes it
      * @throws StorageException if the log cannot be opened, or if data that may have been acknowledged is missing
      */
     LogStore open(Path directory, SnapshotStore snapshots) throws StorageException;

@@ -19,7 +19,8 @@ import java.util.Map;
  * @param failedReads the number of failed reads through this member, excluding those whose query threw an exception
  * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}, or an empty string if it is ready
  * @param vitals health indicators that give early warning of problems
- * @param servesWithoutLeader whether this is a host that hears no leader of the hosts, while one of its groups still serves
+ * @param servesWithoutLeader true if this member is a host that has no contact with a leader of the cluster of hosts,
+ *     but at least one of its Raft groups still serves requests
  */
 public record MemberActivity(
         long leaderCommit,
@@ -41,7 +42,7 @@ public record MemberActivity(
         failedCommands = Map.copyOf(failedCommands);
     }
 
-    /** Creates the activity of a member that needs a leader to be ready. */
+    /** Creates an instance in which {@code servesWithoutLeader} is false. */
     public MemberActivity(
             long leaderCommit,
             int pendingProposals,
@@ -67,7 +68,10 @@ public record MemberActivity(
                 false);
     }
 
-    /** Creates the activity of a member that is ready and reports no vitals. */
+    /**
+     * Creates an instance for a member that is ready to serve requests and reports no health indicators
+     * ({@code vitals}).
+     */
     public MemberActivity(
             long leaderCommit,
             int pendingProposals,

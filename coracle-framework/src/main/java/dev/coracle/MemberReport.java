@@ -27,8 +27,9 @@ import java.util.List;
  * @param unreadyReason why the member is not {@linkplain RaftStatus#isReady ready}; empty if it is ready, or too old to
  *     report it
  * @param vitals health indicators, or {@link Vitals#UNKNOWN} if the member is too old to report them
- * @param level a legacy form of {@link #formatLevel}: 1 or 2 for the first two Coracle releases, and for all later
- *     releases 3, or 4 if the member is {@link #onDisk}; 0 if it is unknown
+ * @param level a legacy version number, superseded by {@link #formatLevel}. It is 1 or 2 for the first two Coracle
+ *     releases, and 0 if it is unknown. All later releases report 4 if the state machine is
+ *     {@linkplain #onDisk on disk}, and 3 otherwise
  * @param applicationVersion the member's {@link RaftBuilder#applicationVersion}
  * @param transfers the snapshots that the member is sending; empty if it is too old to report them
  * @param formatLevel the format version of the member's Coracle release, which determines the data that it can read: 1,
@@ -297,8 +298,8 @@ public record MemberReport(
     }
 
     /**
-     * Returns true if the member is known to be running. This includes old members and raftify nodes, which respond but
-     * cannot send a status report.
+     * Returns true if the member is known to be running. This includes members that are reachable but do not support
+     * status reports, namely old Coracle versions and nodes of the Rust framework raftify.
      */
     public boolean isRunning() {
         return isAnswered() || isOld() || silence.equals(StatusCall.UNSUPPORTED);

@@ -20,26 +20,28 @@ public interface Network extends Caller {
     void advertise(String address);
 
     /**
-     * Sets the start history that this member sends to other members, so that they can detect a copied data directory.
+     * Sets the IDs of this member's current and earlier process starts. The network sends these IDs to the other
+     * members, so that they can detect a member that runs on a copied data directory.
      *
      * @param starts a random ID for each start with this data directory, with the current start last
      */
     default void tellStarts(List<Long> starts) {}
 
     /**
-     * Adds a group to the network of a {@linkplain World.Networks#bindHost host}, and returns the network endpoint for
-     * the group's local member.
+     * Adds a Raft group to the network of a {@linkplain World.Networks#bindHost host}, and returns the network endpoint
+     * for the group's local member.
      *
-     * <p>That member uses group ID 0 for its transport and snapshots. Messages are routed to the host whose ID is the
-     * lower half of the recipient's member ID, so the transport ignores {@code setPeer} and {@code removePeer}.
-     * Requests carry the member's ID and, by default, its cluster ID.
+     * <p>The local member addresses its own group as group 0, both in the returned transport and in its snapshot store.
+     * The lower 32 bits of a member ID are the ID of the member's host. Messages are routed by that host ID, so the
+     * transport ignores {@code setPeer} and {@code removePeer}. Outgoing requests carry the local member's ID and, by
+     * default, the group's cluster ID.
      *
-     * <p>Closing the transport stops messages and snapshots. Closing the returned endpoint also stops serving requests,
-     * after which the group may be attached again.
+     * <p>Closing the transport stops Raft messages and snapshot transfers. Closing the returned endpoint also stops
+     * serving requests, after which the group may be attached again.
      *
      * @param group the group's ID, which is the same on all hosts; 0 is the root group, which is attached when the host
-     *     binds
-     * @param memberId the member's ID in the group, whose lower half is this host's ID
+     *     binds its address
+     * @param memberId the local member's ID in the group, whose lower 32 bits must be this host's ID
      * @param clusterId the group's own cluster ID, by which incoming requests are routed to {@code callHandler}
      * @throws IllegalArgumentException if the group ID or cluster ID is in use, or the member belongs to another host
      * @throws UnsupportedOperationException if this is not the network of a host

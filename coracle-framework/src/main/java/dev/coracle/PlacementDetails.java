@@ -15,7 +15,10 @@ public interface PlacementDetails {
         /** Returns the host's maximum heap size in bytes, or 0 if it is unknown. */
         long heapBytes();
 
-        /** Returns the bytes in the host's heap that have survived garbage collections. They may include garbage, so placement ignores this figure. */
+        /**
+         * Returns the number of bytes in the host's heap that have survived garbage collections. This figure may
+         * include garbage that has not been collected yet, so it is not used to decide where replicas are placed.
+         */
         long usedHeapBytes();
 
         /** Returns the host's free disk space in bytes, or -1 if it is unknown. */
@@ -25,8 +28,8 @@ public interface PlacementDetails {
     /** The disk and heap usage of one replica of a group. */
     interface Size {
         /**
-         * Returns the size of the replica's snapshot plus the log after it, which is roughly the amount that a move
-         * copies.
+         * Returns the size in bytes of the replica's snapshot plus the log entries after it. Moving the replica to
+         * another host copies roughly this amount of data.
          */
         long bytes();
 
@@ -56,14 +59,15 @@ public interface PlacementDetails {
     Map<String, Progress> progress();
 
     /**
-     * Returns the zones whose failure would cause an outage, each with the names of the groups that would lose their
-     * majority. A zone's list is empty if only the cluster of hosts itself would lose its majority.
+     * Returns the availability zones whose failure would cause an outage. Each zone is mapped to the names of the
+     * groups that would lose their majority. The list is empty if no application group is affected, but the hosts as a
+     * whole would lose their majority.
      */
     Map<String, List<String>> zonesAtRisk();
 
     /**
-     * Returns warnings about zones at risk and about zone settings that look wrong, one sentence each. Warnings do not
-     * prevent a placement from being {@linkplain PlacementStatus#isSettled settled}.
+     * Returns warnings about availability zones whose failure would cause an outage, and about zone settings that look
+     * wrong. Each warning is one sentence. Warnings have no influence on {@link PlacementStatus#isSettled}.
      */
     List<String> warnings();
 }

@@ -44,9 +44,10 @@ public interface Proposer<C, R extends @Nullable Object> {
 
     /**
      * Replicates a command and applies it at most once for the given idempotency key (request key), using the given
-     * timeout. A retry receives the original result.
+     * timeout. A retry with the same key receives the original result.
      *
-     * @param timeout the maximum time to wait, greater than 0 and well below {@code keepKeys}
+     * @param timeout the maximum time to wait. It must be greater than 0, and much shorter than the time for which the
+     *     cluster retains idempotency keys ({@code keepKeys})
      * @return a future that completes with the state machine's result, or fails with a {@link RaftException}
      * @throws UnsupportedOperationException in the default implementation; Coracle's implementations override it
      */

@@ -72,7 +72,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         implements Proposer<C, R>, AutoCloseable {
-    // Invariant: exactly one of own and pending is non-null.
+    // Exactly one of the two fields "own" and "pending" is non-null.
     private final @Nullable GroupEngine<C, R, S> own;
     private final @Nullable PendingReplica<C, R, S> pending;
 
@@ -168,11 +168,12 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * <p>Only one client may use a session at a time. This method sends no request; if the session has expired, its
      * first command fails.
      *
-     * <p>The session's previous user may already have used the next 256 sequence numbers. Until 256 numbers after the
-     * first successful command, every failure therefore has the certainty {@link RaftException.Certainty#UNKNOWN},
-     * unless the state machine refused the command or the number belonged to a different command.
+     * <p>The previous client may have had up to 256 commands in flight, so a command that fails now may already have
+     * been applied earlier. Failures are therefore reported as {@link RaftException.Certainty#UNKNOWN} until the
+     * sequence number is 256 higher than that of the first successful command. The exceptions are a command that the
+     * state machine refused, and a sequence number that was already used for a different command.
      *
-     * @param nextSequence the sequence number of the next command; the results of lower numbers are no longer needed
+     * @param nextSequence the sequence number of the next command; the cluster may discard the results of lower numbers
      * @throws IllegalArgumentException if {@code nextSequence} is not positive
      */
     public ClientSession<C, R> session(SessionId id, long nextSequence) {
@@ -374,8 +375,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Collects a status report from every member. An unresponsive member gets a report that states why it did not
-     * respond.
+     * Collects a status report from every member. If a member does not respond, its report contains only the reason for
+     * the failure.
      *
      * @return a future that completes with the reports, sorted by member ID
      */
@@ -454,8 +455,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * Makes this member start an election now. Check {@link #leader} for the outcome. To replace a healthy leader, use
      * {@link #transferLeadership} instead.
      *
-     * <p>The call has no effect within one election timeout after this member restarted, or after it last heard from a
-     * leader that may hold a {@linkplain Consistency#LEASE lease} or that still accepts its connections.
+     * <p>The call has no effect during the first election timeout after a restart. It also has no effect if this member
+     * has heard from a leader within the last election timeout, and that leader may hold a
+     * {@linkplain Consistency#LEASE lease} or still accepts connections.
      */
     public void campaign() {
         RaftNode node = running() == null ? null : engine().node().get();
@@ -468,7 +470,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * Makes this member give up its leadership and advance to the next term. Any member, including this one, may win
      * the following election.
      *
-     * @param term the term in which this member is expected to be the leader; it is only compared, never adopted
+     * @param term the term in which this member must currently be the leader for the request to succeed
      * @return a future that completes when the member has stepped down, or fails if it is not the leader in that term
      */
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
@@ -556,8 +558,10 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /**
      * Returns the time at which any member or client last completed a backup of the whole running cluster, or an empty
-     * optional if no backup is known. This method does not block. A member that was down during the backup learns of it
-     * shortly after this call.
+     * optional if no backup is known.
+     *
+     * <p>This method does not block, so the result may be outdated if this member was down during the last backup. In
+     * that case, the call triggers a refresh in the background, and a later call returns the correct time.
      */
     public Optional<Instant> lastBackup() {
         return engineOrRoot().context().lastBackup().time();
@@ -573,8 +577,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /**
      * Permanently leaves the cluster: this member transfers its leadership if necessary, removes itself from the
-     * membership, and stops. Its data directory is marked, and can be started again only with {@link RaftBuilder#join}.
-     * The last voter cannot leave.
+     * membership, and stops. The data directory records that the member has left, so a later start with that directory
+     * must use {@link RaftBuilder#join}. The last voter cannot leave.
      *
      * @return a future that completes when this member has stopped
      */
@@ -599,12 +603,13 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Promotes, demotes and removes members. The set of voters changes atomically. The change is made only when each
-     * promoted member, and a majority of the new voters, are storing and applying new entries; until then it is retried
-     * for up to {@link RaftBuilder#requestTimeout}.
+     * Promotes, demotes and removes members. The set of voters changes atomically.
      *
-     * <p>A voter that is being removed may be demoted to a learner first. If the request is interrupted at that point,
-     * it fails with an unknown outcome and is safe to retry.
+     * <p>The leader makes the change only if each promoted member, and a majority of the new voters, are keeping up
+     * with the log. Otherwise, the request is retried for up to {@link RaftBuilder#requestTimeout}.
+     *
+     * <p>A voter that is being removed may be demoted to a learner first. If the request is interrupted between the
+     * demotion and the removal, it fails with an unknown outcome and is safe to retry.
      *
      * @return a future that completes when the change has been applied
      * @throws IllegalArgumentException if {@code changes} is empty
@@ -633,12 +638,15 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /**
      * Stops this member and blocks until it is down. A leader first transfers its leadership, which takes at most one
-     * election timeout or request timeout. In-flight requests fail as stopped, or with an unknown outcome if they are
-     * already in the log.
+     * election timeout or request timeout. In-flight requests fail because the member has stopped; if they are already
+     * in the log, their outcome is unknown.
      *
-     * <p>This method waits up to five seconds each for a hanging state machine and for a snapshot that is being
-     * written. Such a state machine cannot be started again until its call has returned. It then waits up to five
-     * seconds for the callbacks of {@link #stopped}, unless one of them is the caller or is exiting the process.
+     * <p>This method waits up to five seconds for a running call to the state machine to return, and up to five seconds
+     * for a snapshot that is being written. If the call is still running after that, the state machine instance cannot
+     * be used for a new member until the call returns.
+     *
+     * <p>Finally, this method waits up to five seconds for the callbacks of {@link #stopped}. It skips that wait if one
+     * of those callbacks called this method or is exiting the process.
      *
      * <p>This method is idempotent. It must not be called from a query or from the state machine, because it waits for
      * them.
@@ -651,8 +659,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Returns the engine, or null while the replica is {@linkplain RaftHost#pendingReplica pending}. Once there is an
-     * engine, it never changes.
+     * Returns the engine that runs this member, or null while this object stands for a
+     * {@linkplain RaftHost#pendingReplica replica that has not started yet}. A non-null result never changes.
      */
     private @Nullable GroupEngine<C, R, S> running() {
         return pending == null ? own : pending.engine();
@@ -693,7 +701,10 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return this.<@Nullable Void>request(engine -> engine.requests().sendVoid(task));
     }
 
-    /** Makes a request that does not need the apply thread, so that {@code apply} may block on it. */
+    /**
+     * Starts a request that completes without the thread that applies commands. The state machine's {@code apply}
+     * method can therefore wait for the result without a deadlock.
+     */
     private <T extends @Nullable Object> CompletableFuture<T> inspect(
             BiConsumer<GroupEngine<C, R, S>, Reply<T>> start) {
         return this.<T>request(engine -> {

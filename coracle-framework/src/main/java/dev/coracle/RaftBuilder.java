@@ -69,8 +69,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Creates a builder that validates values and writes them to the given settings. The builders of hosts and group
-     * types reuse it.
+     * Creates a builder whose setters validate their arguments and store them in the given configuration.
+     * {@link RaftHostBuilder} and {@link GroupType} use this constructor to share that validation.
      */
     RaftBuilder(MemberConfiguration<C, R, S> settings) {
         this.settings = settings;
@@ -119,12 +119,14 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * tests, caches and examples. Acknowledged commands exist only in the memory of a majority, so <b>the cluster is
      * lost once half of the members have stopped</b> without being replaced.
      *
-     * <p>A restarted member is a new member, as if its directory had been wiped. With {@link #join} it gets a new ID,
-     * and its old ID remains in the membership until it is removed, unless the member left before stopping. With
-     * {@link #members} it is refused as long as the others know its old identity, and must join instead.
+     * <p>A restarted member is a new member, as if its data directory had been wiped. If it is started with
+     * {@link #join}, it gets a new ID. Its old ID remains in the membership until it is removed, unless the member left
+     * the cluster before stopping. If it is started with {@link #members}, the other members refuse it because they
+     * remember its earlier run, so it must join instead.
      *
-     * <p>The log is limited to four times {@link #snapshotBytes} plus 256 MiB. At three quarters of the limit, requests
-     * fail with {@link RaftException.Kind#NO_SPACE}. The two latest snapshots are kept in addition to the log.
+     * <p>The log is limited to four times {@link #snapshotBytes} plus 256 MiB. When the log reaches three quarters of
+     * that limit, requests fail with {@link RaftException.Kind#NO_SPACE}. The two latest snapshots are kept in addition
+     * to the log.
      */
     public RaftBuilder<C, R, S> inMemory() {
         settings.inMemory = true;
@@ -305,8 +307,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * Sets the wire protocol (dialect) of a new cluster, which cannot be changed later. The default is
-     * {@link Dialect#NATIVE}. {@link Dialect#RAFT_RS} allows raftify nodes to be members, but lacks some features, as
-     * described in the guide on mixed clusters. {@link Dialect#ETCD} is not supported here.
+     * {@link Dialect#NATIVE}. {@link Dialect#RAFT_RS} allows nodes of the Rust framework raftify to be members, but
+     * lacks some features, as described in the guide on mixed clusters. {@link Dialect#ETCD} is not supported here.
      *
      * <p>A joining member adopts the cluster's dialect, and is refused if it was explicitly configured with a different
      * one.
@@ -333,8 +335,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * Sets the kind of application that the cluster runs. Joining members, clients and data directories of a different
-     * kind are refused. The default is {@link ClusterKind#APPLICATION}, which excludes stores but matches every other
-     * application.
+     * kind are refused. The default is {@link ClusterKind#APPLICATION}, which matches any application except Coracle's
+     * key-value store.
      */
     public RaftBuilder<C, R, S> kind(ClusterKind value) {
         settings.kind = Objects.requireNonNull(value, "kind").toString();
@@ -376,8 +378,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * Sets the number of log entries after which a snapshot is taken. Must be positive. The default is 50,000, or
      * 250,000 for a {@link DiskStateMachine}.
      *
-     * <p>An explicit value is followed exactly. With the default, a snapshot that wrote more than 4 MiB also delays the
-     * next one until the log has grown by half that size, so that a growing state is not rewritten too often.
+     * <p>If this method is not called, large states are snapshotted less often: after a snapshot of more than 4 MiB,
+     * the next one also waits until the log has grown by half of that snapshot's size. An explicitly set value turns
+     * this delay off.
      */
     public RaftBuilder<C, R, S> snapshotEntries(long value) {
         settings.require(value > 0, "snapshotEntries", value, "must be greater than 0");
@@ -387,7 +390,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * Sets the total size of log entries, in bytes, after which a snapshot is taken. Must be positive. The default is
-     * 64 MiB, and is stretched for large states as described for {@link #snapshotEntries}.
+     * 64 MiB. With the default, snapshots of a large state are taken less often, as described for
+     * {@link #snapshotEntries}.
      */
     public RaftBuilder<C, R, S> snapshotBytes(long value) {
         settings.require(value > 0, "snapshotBytes", value, "must be greater than 0");
@@ -449,13 +453,16 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Sets a function that returns the Coracle {@linkplain MemberReport#formatLevel format level} that a command
-     * requires, for commands that are introduced by a Coracle release. By default, every command requires level 0. For
-     * Coracle's own modules; applications use {@link #commandVersion} instead.
+     * Sets a function that returns the minimum {@linkplain MemberReport#formatLevel format level} (Coracle's data
+     * format version) that a member needs to apply a command. By default, every command requires level 0. For Coracle's
+     * own modules; applications use {@link #commandVersion} instead.
      *
-     * <p>A level 2 command is refused while any member was last seen at level 1, and does not prevent a rollback.
-     * Higher levels work like {@link #commandVersion}. Level 4 means level 3 with a {@link DiskStateMachine} on every
-     * member, whereas level 5 allows any state machine.
+     * <p>A command that requires level 2 is refused while any member is known to be at level 1, but accepting it does
+     * not raise the cluster's minimum level. A command that requires a higher level permanently raises the minimum, as
+     * described for {@link #commandVersion}.
+     *
+     * <p>Level 4 is a special case: it requires level 3 and a {@link DiskStateMachine} on every member. Level 5 works
+     * with any state machine.
      */
     public RaftBuilder<C, R, S> commandLevel(ToIntFunction<? super C> value) {
         settings.commandLevel = Objects.requireNonNull(value, "commandLevel");
@@ -464,12 +471,12 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * Sets the number of log entries to retain before a snapshot, so that slightly lagging members can catch up without
-     * a snapshot transfer. The retained entries are also limited by {@link #snapshotBytes}. Must not be negative. The
-     * default is 5,000, or unlimited for a {@link DiskStateMachine}.
+     * a snapshot transfer. The total size of the retained entries is limited to {@link #snapshotBytes}. Must not be
+     * negative. The default is 5,000, or unlimited for a {@link DiskStateMachine}.
      *
-     * <p>While it has free disk space, a leader also retains the entries after a snapshot that it sent, until the
-     * receiver has caught up. With a {@code DiskStateMachine}, it retains the entries that any member is missing, up to
-     * the size of the state.
+     * <p>A leader retains additional entries as long as it has free disk space. After sending a snapshot to a member,
+     * it keeps the entries that follow the snapshot until that member has caught up. With a {@code DiskStateMachine},
+     * it keeps all entries that any member is missing, as long as they take less space than the state.
      */
     public RaftBuilder<C, R, S> catchUpEntries(int value) {
         settings.require(value >= 0, "catchUpEntries", value, "must not be negative");
@@ -525,9 +532,11 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Sets the maximum total size of in-flight requests on this member, in bytes. Each request counts as its command
-     * plus about 100 bytes. Further requests fail with {@link RaftException.Kind#OVERLOADED}. The default is 64 MiB,
-     * and additionally limits requests from other processes to an eighth of the heap.
+     * Sets the maximum total size of in-flight requests on this member, in bytes. The size of a request is that of its
+     * command plus about 100 bytes. Requests beyond the limit fail with {@link RaftException.Kind#OVERLOADED}.
+     *
+     * <p>The default is 64 MiB. If this method is not called, requests from other processes are also limited to an
+     * eighth of the heap.
      */
     public RaftBuilder<C, R, S> maxPendingBytes(long value) {
         settings.require(value > 0, "maxPendingBytes", value, "must be greater than 0");
@@ -557,12 +566,13 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Allows a bootstrapped member to start although another cluster with the same name expects a member at its
-     * address. Such a conflict stops the member, and typically means that it bootstrapped a second cluster after its
-     * data directory was wiped. Use this setting only if this member's own cluster is the right one.
+     * Allows a member that bootstrapped its own cluster to start, although another cluster with the same name lists a
+     * member at the same address. Normally this conflict stops the member, because it usually means that the member's
+     * data directory was wiped and it then created a second cluster by mistake. Use this setting only if this member's
+     * own cluster is the right one.
      *
-     * <p>One start with this setting clears the conflict permanently, except for an {@link #inMemory} member, which
-     * needs it at every start.
+     * <p>The data directory records the decision, so the setting is needed for only one start. An {@link #inMemory}
+     * member needs it at every start.
      *
      * @param clusterId the other cluster's ID, as given in the error message
      */
@@ -628,9 +638,11 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Sets the {@link #applicationVersion} in which the state machine became an {@link ActiveStateMachine}. Effects are
-     * enabled once all members run that version, after which older versions can no longer start or join. Keep the value
-     * unchanged in later releases. The default is 0, for an application that has always used effects.
+     * Sets the first {@link #applicationVersion} in which the state machine is an {@link ActiveStateMachine}, and can
+     * therefore use effects (events, messages and timers). Effects are enabled once all members run that version. After
+     * that, older versions can no longer start or join.
+     *
+     * <p>Keep the value unchanged in later releases. The default is 0, for an application that has always used effects.
      */
     public RaftBuilder<C, R, S> effectsSince(int value) {
         settings.require(value >= 0, "effectsSince", value, "must not be negative");
@@ -639,10 +651,13 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Sets the heap limit for pending effects, in bytes. The limit applies separately to events and messages together,
-     * to timers, and to idempotency keys. Each item counts as its content plus 100 to 300 bytes. At the limit, the
-     * leader rejects commands, or new keys, with {@link RaftException.Kind#OVERLOADED}. Must be positive. The default
-     * is an eighth of the heap.
+     * Sets the heap limit, in bytes, for pending effects (undelivered events and messages, and timers) and for
+     * idempotency keys. Must be positive. The default is an eighth of the heap.
+     *
+     * <p>The limit applies separately to three categories: events and messages, timers, and idempotency keys. The size
+     * of an item is that of its content plus 100 to 300 bytes. When the limit is reached, the leader rejects commands
+     * with {@link RaftException.Kind#OVERLOADED}. If only the idempotency keys have reached it, only commands with a
+     * new key are rejected.
      */
     public RaftBuilder<C, R, S> maxEffectBytes(long value) {
         settings.require(value > 0, "maxEffectBytes", value, "must be greater than 0");
@@ -652,12 +667,14 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * Sets a predicate that identifies commands that never emit events, send messages or schedule timers; canceling
-     * timers is allowed. The leader accepts these commands even when the pending effects have reached
-     * {@link #maxEffectBytes}, although a new {@linkplain Once idempotency key} still needs capacity. The predicate
-     * must be fast and thread-safe. By default, it matches no command.
+     * timers is allowed. The predicate must be fast and thread-safe. By default, it matches no command.
      *
-     * <p>If a matching command does add effects, they are processed as usual. Once the pending effects exceed the limit
-     * by half, matching commands are rejected too.
+     * <p>The leader accepts matching commands even when the pending events, messages and timers have reached
+     * {@link #maxEffectBytes}. A command with a new {@linkplain Once idempotency key} is still rejected if there is no
+     * capacity to store the key.
+     *
+     * <p>If a matching command does add events, messages or timers, they are processed as usual. As a safeguard,
+     * matching commands are rejected too once memory usage reaches 1.5 times the limit.
      */
     public RaftBuilder<C, R, S> addsNoEffects(Predicate<? super C> value) {
         settings.addsNoEffects = Objects.requireNonNull(value, "addsNoEffects");
@@ -774,8 +791,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Returns the configured request observer, if any, so that a module such as the store can report several requests
-     * as one operation. For Coracle's own modules; applications do not need this method.
+     * Returns the configured request observer, if any. A module such as the key-value store uses the observer directly,
+     * to report an operation that consists of several requests as a single one. For Coracle's own modules; applications
+     * do not need this method.
      */
     public Optional<RequestObserver> requestObserver() {
         return Optional.ofNullable(settings.requestObserver);
@@ -867,13 +885,17 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
         checked.check();
         UnusedSettingsDetector.log(UnusedSettingsDetector.ofMember(checked));
         if (checked.isOnDisk() || checked.hasEffects()) {
-            // These features need the native dialect, so the member must not adopt another one when it joins a cluster.
+            // Some of the configured features need Coracle's native wire protocol. Set that protocol explicitly, so
+            // that the member cannot adopt a different one from the cluster that it joins.
             checked.dialect = Dialect.NATIVE;
         }
         return running(ProcessEngine.start(checked, world).root(), world);
     }
 
-    /** Wraps a started root group, and keeps the JVM alive for it if daemon threads are disabled. */
+    /**
+     * Creates the {@link Raft} for a member that has started. If daemon threads are disabled, also starts a thread that
+     * keeps the JVM alive until the member stops.
+     */
     static <C, R extends @Nullable Object, S extends StateMachine<C, R>> Raft<C, R, S> running(
             GroupEngine<C, R, S> root, World world) {
         Raft<C, R, S> started = new Raft<>(root, false);

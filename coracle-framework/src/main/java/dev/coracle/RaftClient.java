@@ -49,11 +49,12 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>A client stays bound to the first cluster in which it finds a leader. It switches, with a logged warning, only if
- * no known member responds and one of its addresses leads to a cluster with the same name that was restored or
- * recovered later.
+ * <p>A client stays bound to the first cluster in which it finds a leader. There is one exception, for disaster
+ * recovery: if no known member responds, and a more recently restored or recovered cluster with the same name responds
+ * at one of the client's addresses, the client logs a warning and switches to that cluster.
  *
- * <p>Clusters that use the raft-rs dialect, and members that predate this class, do not support remote clients.
+ * <p>Remote clients are not supported by clusters that use the raft-rs wire protocol, or by members whose Coracle
+ * version predates this class.
  *
  * @param <C> the type of the commands
  * @param <R> the type of the results
@@ -116,8 +117,9 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         }
 
         /**
-         * Restricts the client to a cluster of the given {@link RaftBuilder#kind}. The default matches any application,
-         * but not a store. {@link ClusterKind#STORE} also matches a store that runs as a group on hosts.
+         * Restricts the client to a cluster that runs the given {@linkplain RaftBuilder#kind kind of application}. The
+         * default matches any application except Coracle's key-value store. {@link ClusterKind#STORE} matches the
+         * store, whether it runs standalone or as a group on {@link RaftHost}s.
          */
         public Builder<C, R> kind(ClusterKind value) {
             kind = Objects.requireNonNull(value, "kind");
@@ -184,8 +186,9 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         }
 
         /**
-         * Returns the configured request observer, if any, so that a module such as the store can report several
-         * requests as one operation. For Coracle's own modules; applications do not need this method.
+         * Returns the configured request observer, if any. A module such as the key-value store uses the observer
+         * directly, to report an operation that consists of several requests as a single one. For Coracle's own
+         * modules; applications do not need this method.
          */
         public Optional<RequestObserver> requestObserver() {
             return Optional.ofNullable(requestObserver);
@@ -224,9 +227,9 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         }
 
         /**
-         * Sets a function that returns the application version that a command requires, like
-         * {@link RaftBuilder#commandVersion}. Set it if this client may be newer than the leader, which does not know
-         * the requirements of newer commands.
+         * Sets a function that returns the minimum application version needed to apply a command, like
+         * {@link RaftBuilder#commandVersion}. Set it if this client may run a newer application version than the
+         * leader, because an older leader cannot tell which version a new command needs.
          */
         public Builder<C, R> commandVersion(ToIntFunction<? super C> value) {
             commandVersion = Objects.requireNonNull(value, "commandVersion");
@@ -267,7 +270,10 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     private final Supplier<List<Member>> members;
     private final Runnable onClose;
 
-    /** Creates the client for one hosted group. It is closed together with the host or host client that created it. */
+    /**
+     * Creates a client for one group that runs on hosts. The client is closed together with the {@link RaftHost} or
+     * {@link HostClient} that created it.
+     */
     RaftClient(
             GroupTypeSettings<C, R, ?> type,
             PendingRequestTracker requests,
@@ -339,10 +345,13 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     /**
      * Returns a builder for a client. The codecs must match those of the cluster's members.
      *
-     * <p>If the members wrap their result codec in {@link Codec#nullable}, as Spring Boot does by default, they tell
-     * the client. The client then unwraps results automatically for the built-in codecs of {@link Codec}, and for any
-     * {@link Codec.Plain} such as {@code JacksonCodec}. Any other codec, including one from {@link Codec#of}, receives
-     * the wrapped bytes. Older members do not tell the client, so use {@code Codec.nullable} explicitly with them.
+     * <p>The members may wrap their result codec in {@link Codec#nullable}, as the Spring Boot starter does by default.
+     * The client detects this and unwraps the results automatically, provided that its own result codec is a built-in
+     * codec of {@link Codec}, or a {@link Codec.Plain} such as {@code JacksonCodec}. Any other codec, including one
+     * from {@link Codec#of}, receives the wrapped bytes.
+     *
+     * <p>The detection does not work with older members. For those, wrap the client's result codec in
+     * {@code Codec.nullable} explicitly.
      */
     public static <C, R extends @Nullable Object> Builder<C, R> builder(Codec<C> commands, Codec<R> results) {
         return new Builder<>(commands, results);
@@ -401,8 +410,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     }
 
     /**
-     * Sends a request to the leader's {@link DecidingStateMachine}. For Coracle's own modules; applications do not need
-     * this method.
+     * Sends a request to the leader's {@link DecidingStateMachine}, which executes the request and replicates only the
+     * resulting changes. For Coracle's own modules; applications do not need this method.
      *
      * @param timeout the maximum time to wait, greater than 0, or null for the default request timeout
      * @param reader converts the response to the result, or throws a {@link RaftException} to fail the call. It must
@@ -434,13 +443,12 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     }
 
     /**
-     * Asks a member whether this client is authorized to administer the cluster. Every client is, unless the members
-     * use {@link RaftBuilder#certificateRoles} and the client's certificate has neither the administrator nor the
-     * member role.
+     * Asks a member whether this client is authorized to administer the cluster. If the members use
+     * {@link RaftBuilder#certificateRoles}, the client's certificate must have the administrator or member role.
+     * Otherwise, every client is authorized.
      *
-     * @return a future that completes normally if the client is authorized. It fails with a {@link RaftException} of
-     *     kind {@code REFUSED} if the client is not, and like the futures of {@link ClusterClient} if no member
-     *     responds
+     * @return a future that completes normally if the client is authorized, and fails with a {@link RaftException} of
+     *     kind {@code REFUSED} if it is not. The future also fails if no member responds
      */
     public CompletableFuture<?> checkAdministrator() {
         return administratorCheck.get();

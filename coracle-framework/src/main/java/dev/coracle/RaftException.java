@@ -54,7 +54,8 @@ public final class RaftException extends RuntimeException {
         STOPPED,
         /**
          * The {@link ClientSession} has expired, or no longer remembers this command's sequence number. This attempt
-         * was not applied; the certainty tells whether an earlier attempt may have been.
+         * was not applied. Check {@link RaftException#certainty} to find out whether an earlier attempt may have been
+         * applied.
          */
         SESSION_EXPIRED,
         /**

@@ -82,7 +82,7 @@ public final class RaftHost implements AutoCloseable {
      *
      * @throws IllegalArgumentException if the group is unknown to this host, or has a different type
      */
-    @SuppressWarnings("unchecked") // Safe, because the type's name was checked.
+    @SuppressWarnings("unchecked") // Safe: slot() checks the group's type.
     public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
         ReplicaSlot slot = slot(name, type);
         return (RaftClient<C, R>) slot.clients().client(() -> {
@@ -102,7 +102,7 @@ public final class RaftHost implements AutoCloseable {
      *
      * @throws IllegalArgumentException if this host has not declared these shards with this type
      */
-    @SuppressWarnings("unchecked") // Safe, because the type's name is checked.
+    @SuppressWarnings("unchecked") // Safe: the group's type is checked below.
     public <C, R extends @Nullable Object> Shards<C, R> shards(String name, GroupType<C, R, ?> type) {
         GroupDeclarations.Declared declared = declarations.named(name);
         if (declared == null || declared.shards() == 0) {
@@ -126,13 +126,15 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Returns this host's replica of a group, or an empty optional if it is not running. Use it for local reads,
-     * snapshots and leadership operations. The replica refuses {@link Raft#leave}, {@link Raft#remove} and
-     * {@link Raft#change}, and {@link Raft#close} stops it until {@link #restart} is called.
+     * Returns this host's replica of a group, or an empty optional if the replica is not running. Use the replica for
+     * local reads, snapshots and leadership operations.
+     *
+     * <p>The hosts manage the group's membership, so the replica refuses {@link Raft#leave}, {@link Raft#remove} and
+     * {@link Raft#change}. Calling {@link Raft#close} on the replica stops it until {@link #restart} is called.
      *
      * @throws IllegalArgumentException if the group is unknown to this host, or has a different type
      */
-    @SuppressWarnings("unchecked") // Safe, because the type's name is checked.
+    @SuppressWarnings("unchecked") // Safe: slot() checks the group's type.
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<Raft<C, R, S>> replica(
             String name, GroupType<C, R, S> type) {
         return Optional.ofNullable((GroupEngine<C, R, S>) slot(name, type).running())
@@ -140,10 +142,12 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Returns a placeholder for this host's replica of a group whose creation is waiting for more hosts to know its
-     * type. Returns an empty optional for any other group. The placeholder lets an application finish starting during a
-     * rolling upgrade. Its requests fail as {@code NO_LEADER} until the replica is running, after which it delegates to
-     * the replica.
+     * Returns a placeholder for this host's replica of a group that cannot be created yet, because too few hosts know
+     * the group's type. For any other group, the result is empty. The placeholder lets an application finish starting
+     * during a rolling upgrade that introduces the type.
+     *
+     * <p>Requests to the placeholder fail as {@code NO_LEADER} until the replica is running. After that, the
+     * placeholder delegates to the replica.
      *
      * @throws IllegalArgumentException if the group is unknown to this host, or has a different type
      */
@@ -157,9 +161,9 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Returns the service of this host's replica of a group, or an empty optional if the replica is not running or its
-     * type was not created by {@link GroupType#ofService}. For Coracle's own modules; applications do not need this
-     * method.
+     * Returns the {@link GroupService} that runs with this host's replica of a group. The result is empty if the
+     * replica is not running, or if its type was not created by {@link GroupType#ofService}. For Coracle's own modules;
+     * applications do not need this method.
      *
      * @throws IllegalArgumentException if this host has not declared the group with this type
      */
@@ -184,12 +188,12 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Creates a group at run time. If a group with this name and type exists, nothing changes, so the request is safe
-     * to retry. If the hosts declare the name as a set of shards, it refers to that set.
+     * to retry. If the hosts have declared a set of shards with this name, the request applies to that set of shards.
      *
      * @param name a group name, with the syntax described for {@link RaftHostBuilder#group}
-     * @return a future that completes when the group accepts commands and this host knows it. It fails with a
-     *     {@link RaftException} if, for example, too few hosts have {@linkplain RaftHostBuilder#type registered} the
-     *     type or have capacity
+     * @return a future that completes when the group accepts commands and is known to this host. The future fails with
+     *     a {@link RaftException} if, for example, too few hosts have {@linkplain RaftHostBuilder#type registered} the
+     *     type or have free capacity
      * @throws IllegalArgumentException if the name is not a valid group name
      */
     public CompletableFuture<@Nullable Void> create(String name, GroupType<?, ?, ?> type) {
@@ -200,16 +204,17 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Deletes a group or a set of shards <b>with all its data</b>. The request fails with a {@link RaftException} while
-     * any host still declares the group.
+     * Deletes a group or a set of shards <b>with all its data</b>. The request fails with a {@link RaftException} as
+     * long as any host declares the group in its {@link RaftHostBuilder}.
      *
-     * <p>The group first stops accepting commands, and its pending events and messages get half of the request timeout
-     * to be delivered. If delivery is still making progress, the request times out. Undeliverable events and messages,
-     * and all timers, are discarded with a warning.
+     * <p>The group first stops accepting commands. It then has half of the request timeout to deliver its pending
+     * events and messages. If delivery is still making progress after that time, the request times out. Events and
+     * messages that cannot be delivered, and all timers, are discarded with a warning.
      *
-     * <p>If unresponsive hosts still run the group, its name cannot be reused until they return or are removed.
+     * <p>If unresponsive hosts still run the group, its name cannot be reused until those hosts return or are removed.
      *
-     * @return a future that completes with true if the group existed, once no responsive host accepts commands for it
+     * @return a future that completes once no responsive host accepts commands for the group. Its value is true if the
+     *     group existed
      */
     public CompletableFuture<Boolean> delete(String name) {
         return host.request((deadlineNanos, reply) -> host.admin()
@@ -218,7 +223,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Deletes a group or a set of shards like {@link #delete}, and reports what was still pending.
+     * Deletes a group or a set of shards like {@link #delete}, and reports the undelivered events, undelivered messages
+     * and pending timers that were deleted with it.
      *
      * @return a future that completes with a report of the events, messages and timers that were discarded
      */
@@ -228,9 +234,11 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Replaces this host's stopped replica of a group with a fresh copy that has a new member ID. If the group's type
-     * sets {@link GroupType#replicas}, the copy may be placed on a less loaded host. The other replicas must form a
-     * majority, because this replica might otherwise hold the only copy of a command. A running replica can be
-     * repaired only if it withholds its effects because they differ from those in the log.
+     * sets {@link GroupType#replicas}, the copy may be placed on a less loaded host.
+     *
+     * <p>The other replicas must form a majority, because this replica might otherwise hold the only copy of a command.
+     * A replica that is still running can be repaired only if it has detected a divergence: its commands produce
+     * different events, messages or timers than the log has recorded.
      *
      * @return a future that completes when the group has removed the old replica, or fails with a {@link RaftException}
      */
@@ -302,8 +310,9 @@ public final class RaftHost implements AutoCloseable {
      * warnings of its replicas.
      *
      * <p>After a start, the host becomes {@linkplain RaftStatus#isReady ready} when each of its replicas has caught up
-     * and is a voter. It does not wait for a replica that has stopped, or that has been hung or leaderless without
-     * progress for six request timeouts. Once the host is ready, no single group makes it unready.
+     * and is a voter. The host does not wait for stopped replicas. It also stops waiting for a replica that is hung or
+     * has no leader, once that replica has made no progress for six request timeouts. After the host has become ready,
+     * a problem in a single group does not make it unready again.
      */
     public CompletableFuture<RaftStatus> memberStatus() {
         return root.statusAsync();
@@ -407,8 +416,9 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Returns the configured {@link RaftHostBuilder#requestObserver}, if any, so that a module such as the store can
-     * report several requests as one operation. For Coracle's own modules; applications do not need this method.
+     * Returns the configured {@link RaftHostBuilder#requestObserver}, if any. A module such as the key-value store uses
+     * the observer directly, to report an operation that consists of several requests as a single one. For Coracle's
+     * own modules; applications do not need this method.
      */
     public Optional<RequestObserver> requestObserver() {
         return Optional.ofNullable(host.root().settings().requestObserver);
@@ -435,24 +445,26 @@ public final class RaftHost implements AutoCloseable {
 
     /**
      * Writes a backup of all groups to a stream for {@link StoppedHost#restore}, and blocks until it is complete. The
-     * backup contains every command that was acknowledged before the call. It contains each message between groups
-     * exactly once, even if groups are being created, deleted or moved. To back up a single group, call
-     * {@link Raft#backup} on its {@link #replica}.
+     * backup contains every command that was acknowledged before the call. After a restore, each message between groups
+     * is delivered exactly once, even if groups were created, deleted or moved during the backup.
+     *
+     * <p>If groups were created at run time or run on only some hosts, this method may fetch them from other hosts. To
+     * back up a single group, call {@link Raft#backup} on its {@link #replica}.
      *
      * @param out the stream to write to, which is not closed
-     * @throws IOException if writing fails, or if a group cannot be fetched from another host, which is necessary for
-     *     groups that are created or placed at run time
+     * @throws IOException if writing fails, or if a group cannot be fetched from another host
      * @throws StorageException if a snapshot cannot be read
-     * @throws RaftException if the groups run on every host, and either a leader is missing or a replica is not running
-     *     on this host
+     * @throws RaftException if the groups run on every host, and either a group has no leader or its replica on this
+     *     host is not running
      */
     public void backup(OutputStream out) throws IOException, StorageException {
         backup(GroupSelection.matching(group -> true), out);
     }
 
     /**
-     * Writes a backup of the named groups in the format of {@link #backup(OutputStream)}, for example to leave out a
-     * group that has stopped. A restore needs all shards of a set, but can take them from several backups.
+     * Writes a backup of the named groups in the format of {@link #backup(OutputStream)}. Use this method, for example,
+     * to leave out a group that has stopped. To restore a set of shards later, all its shards are needed, but they may
+     * come from different backups.
      *
      * @throws IllegalArgumentException if one of the groups does not exist
      */

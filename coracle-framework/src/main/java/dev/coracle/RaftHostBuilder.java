@@ -45,9 +45,10 @@ public final class RaftHostBuilder {
      * Declares a group for this host to run. The group has a replica on every host, unless its type sets
      * {@link GroupType#replicas}.
      *
-     * <p>More groups can be declared at a later start, including in a rolling restart. A host runs every recorded group
-     * whose type it knows. It reports its replicas of other groups as stopped, and keeps their files. A group of a new
-     * type therefore becomes available once a majority of the hosts have declared it.
+     * <p>More groups can be declared at a later start, including in a rolling restart. A host runs every group of the
+     * cluster whose type it knows. If it does not know a group's type, it reports its replica as stopped and keeps the
+     * replica's files. A group of a new type therefore becomes available once a majority of the hosts have declared
+     * that type.
      *
      * @param name 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or digit
      * @throws IllegalArgumentException if the name is invalid or already in use, or the host would have more than 256
@@ -71,9 +72,10 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Registers a type for groups that are {@linkplain RaftHost#create created} at run time. At startup, the host
-     * creates one state machine and its listeners from the type, passing the type's name as the group name, and then
-     * discards them.
+     * Registers a type for groups that are {@linkplain RaftHost#create created} at run time.
+     *
+     * <p>To detect errors early, the host calls the type's state machine factory and listener factories once at
+     * startup, and discards the results. In those calls, it passes the type's name as the group name.
      */
     public RaftHostBuilder type(GroupType<?, ?, ?> type) {
         declarations = declarations.withType(type.settings());
@@ -207,8 +209,8 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Allows a bootstrapped host to start although another cluster with the same name, and the given ID, expects a host
-     * at its address. See {@link RaftBuilder#ignoreCluster}.
+     * Allows a host that bootstrapped its own cluster to start, although another cluster with the same name lists a
+     * host at the same address. The argument is the ID of that other cluster. See {@link RaftBuilder#ignoreCluster}.
      */
     public RaftHostBuilder ignoreCluster(String clusterId) {
         root.ignoreCluster(clusterId);
@@ -250,8 +252,8 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Sets the version number of the application. The cluster's required version applies to all groups. See
-     * {@link RaftBuilder#applicationVersion}.
+     * Sets the version number of the application. The cluster has a single minimum application version, which all
+     * groups share. See {@link RaftBuilder#applicationVersion}.
      */
     public RaftHostBuilder applicationVersion(int value) {
         root.applicationVersion(value);
@@ -303,8 +305,9 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Skips a log entry whose command crashes a state machine (a poison command). The cluster ID in the argument
-     * selects the group. See {@link RaftBuilder#skipEntry}.
+     * Skips a log entry whose command crashes a state machine (a poison command). The argument has the form
+     * {@code CLUSTER:INDEX}, where {@code CLUSTER} is the cluster ID of the affected group. See
+     * {@link RaftBuilder#skipEntry}.
      */
     public RaftHostBuilder skipEntry(String entry) {
         root.skipEntry(entry);
@@ -397,15 +400,17 @@ public final class RaftHostBuilder {
 
     /**
      * Starts the host and the replicas in its data directory. This method blocks as described for
-     * {@link RaftBuilder#start()}. New groups are created as soon as a majority of the hosts is running, and requests
-     * to them wait for that until their timeout. A replica that cannot start does not fail the host's start, but is
-     * reported by {@link RaftHost#status}.
+     * {@link RaftBuilder#start()}.
+     *
+     * <p>Newly declared groups are created as soon as a majority of the hosts is running. Until then, requests to those
+     * groups wait, up to their timeout. If a replica cannot start, the host starts anyway and reports the problem in
+     * {@link RaftHost#status}.
      *
      * @return the running host
      * @throws IllegalArgumentException if a setting is invalid; the message names the setting, its value and the
      *     constraint
      * @throws StartException if the host cannot start or is not allowed to, for example because a group's declaration
-     *     contradicts the recorded one
+     *     contradicts what the cluster has recorded about the group
      * @throws StorageException if disk I/O fails or the shared log is damaged
      */
     public RaftHost start() throws StartException, StorageException {

@@ -126,15 +126,19 @@ public record RaftStatus(
      * a snapshot, and stores and applies committed entries within three election timeouts. Otherwise,
      * {@link MemberActivity#unreadyReason} gives the reason.
      *
-     * <p>A member that joined as a voter must also have been promoted to voter. A host is ready even if the cluster of
-     * hosts has no leader, as long as one of the host's groups has a leader.
+     * <p>A member that joins in order to become a voter is not ready until it has been promoted from learner to voter.
+     * A {@link RaftHost} can be ready even if the cluster of hosts has no leader, as long as one of the host's groups
+     * has a leader.
      */
     public boolean isReady() {
         return (leader != 0 || activity.servesWithoutLeader())
                 && activity.unreadyReason().isEmpty();
     }
 
-    /** Returns this status as JSON, in the format of raftify's {@code DebugNode} response. */
+    /**
+     * Returns this status as JSON, in the format that the Rust framework raftify uses for its {@code DebugNode}
+     * response.
+     */
     public String toJson() {
         return StatusJson.of(this);
     }

@@ -35,9 +35,9 @@ public interface RequestObserver {
         String NOT_ACQUIRED = "NOT_ACQUIRED";
 
         /**
-         * Called when the request is sent to the given member, or relies on that member as the leader.
+         * Called when the request is sent to the leader, or when a local read relies on that leader.
          *
-         * @param id the member's ID, or the host's ID for a hosted group
+         * @param id the leader's member ID, or its host ID if the group runs on hosts
          */
         void onLeader(long id);
 

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The clients for a set of shards, which are the groups {@code NAME/0} to {@code NAME/(count - 1)}. A key's shard is
- * the unsigned CRC32C of the key's bytes modulo the number of shards, which never changes. Operations are not atomic
- * across shards. This class is thread-safe.
+ * the unsigned CRC32C of the key's bytes modulo the number of shards. The number of shards is fixed, so a key always
+ * maps to the same shard. Operations are not atomic across shards. This class is thread-safe.
  *
  * @param <C> the type of the commands
  * @param <R> the type of the results
@@ -22,7 +22,7 @@ public final class Shards<C, R extends @Nullable Object> {
     private final String name;
     private final List<RaftClient<C, R>> clients;
 
-    /** Creates the set, and obtains each shard's client by its group name. */
+    /** Creates the clients for a set of shards, by calling {@code clientOfGroup} with the group name of each shard. */
     Shards(String name, int count, Function<String, RaftClient<C, R>> clientOfGroup) {
         this.name = name;
         clients = IntStream.range(0, count)

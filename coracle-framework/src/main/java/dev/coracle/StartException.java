@@ -12,8 +12,9 @@ public final class StartException extends Exception {
     /** The reason why a member or host did not start. */
     public enum Kind {
         /**
-         * The configuration contradicts the data directory: the ID or cluster differs, or the state machine cannot
-         * restore the snapshot. In the last case, the state machine's exception is the cause.
+         * The configuration does not match the data directory. Either the directory belongs to a different member ID or
+         * cluster, or the state machine cannot restore the directory's snapshot. If the restore failed, the state
+         * machine's exception is the cause.
          */
         CONTRADICTION,
         /** The listen address cannot be used, for example because the port is taken. */
@@ -26,8 +27,9 @@ public final class StartException extends Exception {
          */
         NO_DATA,
         /**
-         * The other members know this member's ID with a different data directory, or this member bootstrapped a
-         * cluster while another cluster expects a member at its address.
+         * This member's identity conflicts with what other members know, typically because its data directory was
+         * wiped. Either they know its ID from a different data directory, or it bootstrapped a new cluster although
+         * another cluster lists a member at its address.
          */
         IDENTITY,
         /** The member has left its cluster or was removed from it. */

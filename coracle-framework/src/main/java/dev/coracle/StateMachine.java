@@ -18,10 +18,11 @@ import org.jspecify.annotations.Nullable;
  * diverge. To reject a command, return an error result or throw a {@link CommandRefusedException}. An exception while
  * taking a snapshot fails only that snapshot, so snapshot code must not change the state.
  *
- * <p>A state machine instance can be reused after its member has stopped. To support this, the apply thread saves the
- * initial state once, if it is at most 1 MiB; a failure to do so is harmless. A later start without a snapshot restores
- * that initial state on another thread, before any command is applied. The start is refused if the instance has changed
- * and its initial state was not saved.
+ * <p>After a member has stopped, its state machine instance can be used to start a member again. To make this possible,
+ * Coracle takes a snapshot of the initial state at the first start, and keeps it if it is at most 1 MiB. If a later
+ * start finds no stored snapshot, Coracle resets the instance by restoring the initial state. This restore runs on
+ * another thread, before any command is applied. If the instance needs a reset but its initial state could not be
+ * saved, the start is refused.
  *
  * @param <C> the type of the commands
  * @param <R> the type of the results, or {@link Void} if there are none

@@ -3,16 +3,16 @@ package dev.coracle;
 import java.util.List;
 
 /**
- * The result of checking whether a member or host can be stopped safely. The result describes one moment and reserves
- * nothing, so stop only one process at a time. Later versions may add record components, so use the accessors rather
- * than the constructor or record patterns.
+ * The result of checking whether a member or host can be stopped safely. The check does not account for other processes
+ * that are about to be stopped, so check and stop one process at a time. Later versions may add record components, so
+ * use the accessors rather than the constructor or record patterns.
  *
  * @param restartRefusals the reasons against a restart: one sentence for each group that would be left without a
  *     working majority
  * @param newVolumeRefusals the reasons against wiping the data directory: all {@code restartRefusals}, plus one
  *     sentence for each group that would permanently lose its majority or its last copy
- * @param remarks one sentence for each group that does not prevent a restart only because it cannot commit anyway, or
- *     is configured with fewer than three voters
+ * @param remarks one sentence for each group that the restart check ignored, because the group is already unable to
+ *     commit or is configured with fewer than three voters
  */
 public record StopCheck(List<String> restartRefusals, List<String> newVolumeRefusals, List<String> remarks) {
     /** Creates a result with unmodifiable copies of the lists. */

@@ -18,8 +18,8 @@ public record StopReason(Kind kind, String text, @Nullable Throwable cause) {
         /** The member left its cluster through {@link Raft#leave}. */
         LEFT,
         /**
-         * The member was removed from the cluster by another member or a client. With the raft-rs dialect, this also
-         * means that no reachable member knows this member anymore.
+         * The member was removed from the cluster by another member or a client. With the raft-rs wire protocol, a
+         * member also considers itself removed if none of the reachable members lists it anymore.
          */
         REMOVED,
         /**

@@ -99,8 +99,9 @@ public final class StoppedHost implements AutoCloseable {
         }
 
         /**
-         * Returns a source that reports the last restored event of each group that uses effects. The listener is called
-         * before {@code restore} returns.
+         * Returns a source that tells the listener the last event that each restored group had emitted before the
+         * backup. Only groups that use events, messages or timers are reported. The listener is called before
+         * {@code restore} returns.
          */
         public Source onLastEvent(Consumer<LastEvent> listener) {
             Objects.requireNonNull(listener, "listener");
@@ -125,11 +126,12 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Opens and locks a stopped host's data directory, and reads its log. A damaged group does not make this method
-     * fail, but fails when it is accessed.
+     * Opens and locks a stopped host's data directory, and reads its log. Damage to a single group does not make this
+     * method fail; it is reported only when that group is accessed.
      *
      * @throws StartException if the directory contains no host, or the host is running or has left its cluster
-     * @throws StorageException if the shared log or the root group is unreadable or damaged
+     * @throws StorageException if the shared log, or the root group that stores the list of groups, is unreadable or
+     *     damaged
      */
     public static StoppedHost open(Path dataDirectory) throws StartException, StorageException {
         return open(dataDirectory, World.real());
@@ -170,19 +172,19 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Creates a new cluster from backups, by writing the data directory of its first host. That host gets the ID and
-     * cluster name of the first backup's writer. Start the host on this directory, and let other hosts join it with
-     * empty directories.
+     * Creates a new cluster from backups, by writing the data directory of its first host. The new host takes over the
+     * ID and cluster name of the host that wrote the first backup in {@code sources}. Start the host on this directory,
+     * and let other hosts join it with empty directories.
      *
-     * <p>Client sessions remain valid, and the first terms are chosen as described for
-     * {@link StoppedMember#beginNewCluster}. A failed or interrupted restore leaves a directory that cannot be started,
-     * and is safe to retry.
+     * <p>Client sessions remain valid. Each group's first Raft term is chosen as described for
+     * {@link StoppedMember#beginNewCluster}. A failed or interrupted restore is safe to retry, and no host can start
+     * from the incomplete directory.
      *
      * @param dataDirectory a directory that does not exist, is empty, or was left by an unfinished restore
-     * @param sources the backups, which together must contain each group only once, and either all or none of the
-     *     shards of a set
+     * @param sources the backups. Together, they must contain each group at most once, and for each set of shards
+     *     either all of its shards or none
      * @throws StartException if the directory contains other data, or the sources conflict with each other or with
-     *     their types
+     *     their group types
      * @throws IOException if a backup is unreadable or damaged
      */
     public static void restore(Path dataDirectory, Source... sources)
@@ -200,8 +202,8 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Creates a new cluster from backups like {@link #restore(Path, Source...)}, with the given policy for the revision
-     * numbers at which a restored store continues.
+     * Creates a new cluster from backups like {@link #restore(Path, Source...)}. The given policy determines the next
+     * revision number of a restored key-value store.
      */
     public static void restore(Path dataDirectory, StoreRevisions revisions, Source... sources)
             throws StartException, IOException, StorageException {
@@ -209,8 +211,8 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Creates a new cluster from backups like {@link #restore(Path, Source...)}, with the given policy for store
-     * revisions and in the given runtime environment.
+     * Creates a new cluster from backups like {@link #restore(Path, Source...)}, but in the given runtime environment.
+     * The given policy determines the next revision number of a restored key-value store.
      */
     public static void restore(Path path, StoreRevisions revisions, World world, Source... sources)
             throws StartException, IOException, StorageException {
@@ -222,10 +224,12 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Creates a new cluster from a backup of hosts like {@link #restore}, but without the groups' data. Use this if the
-     * groups do not fit on one host: start all hosts, and then restore the groups with {@link HostClient#restore}.
-     * Until then, declaring those groups does not create them, and requests to them are refused. Clients of the old
-     * cluster switch to the new one.
+     * Creates a new cluster from a multi-group backup like {@link #restore}, but without the groups' data. Use this
+     * method if the groups do not fit on one host: start all hosts, and then restore the groups with
+     * {@link HostClient#restore}.
+     *
+     * <p>Until a group has been restored, requests to it are refused, and hosts that declare it do not create it as an
+     * empty group. Clients of the old cluster switch to the new cluster.
      */
     public static void restoreWithoutGroups(Path dataDirectory, InputStream backup)
             throws StartException, IOException, StorageException {
@@ -245,9 +249,9 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Returns the term and index of the last entry in this host's log of a group. To find the most up-to-date survivor,
-     * compare the results as described for {@link StoppedMember#last}. Compare each group separately, because a host
-     * can be ahead in one group and behind in another.
+     * Returns the term and index of the last entry in this host's log of a group. To find the host with the most
+     * up-to-date replica, compare the results of several hosts by term and then by index. Compare each group
+     * separately, because a host can be ahead in one group and behind in another.
      *
      * @throws IllegalArgumentException if the group is not one of this host's {@link #groups}
      * @throws StorageException if the group's files are missing or damaged
@@ -329,8 +333,9 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Checks whether this host has a replica of exactly this group. A host that was offline may still have a deleted or
-     * replaced group with the same name.
+     * Checks whether this host has a replica of the given group. The cluster IDs are compared as well as the names,
+     * because a host that was offline may still have an older group with the same name that has since been deleted or
+     * replaced.
      */
     private boolean hasReplicaOf(GroupRow group) {
         GroupRow own = stored.catalogue().group(group.name());
@@ -395,8 +400,8 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Writes a group's backup, and appends an entry with the version that the hosts require, because the group's own
-     * log does not record it.
+     * Writes the backup of one group. The minimum version that the cluster of hosts requires is not recorded in the
+     * group's own log, so this method adds it to the backup as an extra log entry.
      */
     private void write(String group, LogContents log, InputStream data, long dataBytes, OutputStream out)
             throws IOException, StorageException {

@@ -194,8 +194,8 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Restores a store's backup into an empty directory like {@link #restore(InputStream, Path)}, with the given policy
-     * for the revision numbers at which the store continues.
+     * Restores a key-value store's backup into an empty directory like {@link #restore(InputStream, Path)}. The given
+     * policy determines the store's next revision number.
      */
     public static void restore(InputStream backup, Path dataDirectory, StoreRevisions revisions)
             throws StartException, IOException, StorageException {
@@ -223,10 +223,11 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Restores a backup into an empty directory like {@link #restore(InputStream, Path)}, with the given policy for
-     * store revisions, log storage and runtime environment.
+     * Restores a backup into an empty directory like {@link #restore(InputStream, Path)}, with all options.
      *
+     * @param revisions determines the next revision number if the backup is of a key-value store
      * @param logStore the member's custom log storage, or null for the default
+     * @param world the runtime environment, such as a simulation
      */
     public static void restore(
             InputStream backup, Path path, StoreRevisions revisions, @Nullable LogStoreFactory logStore, World world)
@@ -251,15 +252,18 @@ public final class StoppedMember implements AutoCloseable {
                 member.commit(entries);
                 member.agreements().replace(agreed.range());
             }
-            // Write the cluster file last, because it completes the restore. Until then, no member can start here and
-            // the restore can be retried.
+            // Write the cluster identity file last, because its presence marks the restore as complete. Without that
+            // file, no member can start from this directory, and the restore can be retried.
             directory.setAwaitsVote(false);
             directory.setFounder(false);
             directory.setClusterFile(file);
         }
     }
 
-    /** Writes the backup's snapshot and entries to storage, and returns the version that the backup requires. */
+    /**
+     * Writes the backup's snapshot and log entries to storage, and returns the minimum version that a member needs to
+     * run the restored data.
+     */
     private static CompatibilityVersion fill(
             LogStore log, SnapshotStore snapshots, GroupBackupFormat.Reader reader, RestoredDigests agreed)
             throws IOException, StorageException {
@@ -331,9 +335,9 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Returns the position up to which the member's state contains emitted events, or an empty optional if the
-     * application does not use effects. A restore or recovery does not change the position, so it can be read at any
-     * time before the member is started.
+     * Returns the position of the last emitted event that this member's data includes, or an empty optional if the
+     * application uses no events, messages or timers. After a restore or recovery, call this method before starting the
+     * member to find out which events were preserved.
      */
     public Optional<LastEvent> lastEvent() throws StorageException {
         LastEventReader reader = new LastEventReader();
@@ -399,25 +403,26 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Recovers from the permanent loss of a majority, by making this member the only member of a new cluster with all
-     * its data. The member may be a learner. Afterward, start the member as usual, and let other members join it with
-     * empty directories. If this method fails, it is safe to retry.
+     * Recovers from the permanent loss of a majority, by making this member the only member of a new cluster that keeps
+     * all its data. The member may be a learner. Afterward, start the member as usual, and let other members join it
+     * with empty directories. If this method fails, it is safe to retry.
      *
      * <p>All entries in the log become committed, including those that were never acknowledged. <b>Acknowledged
      * commands that never reached this member are lost.</b> The new cluster has a new ID, so members of the old cluster
      * can neither join nor outvote it.
      *
-     * <p>The first term is the current time in milliseconds since the epoch, and well above the stored term. Terms
-     * therefore never decrease, unless this machine's clock is behind the time of an earlier restore or recovery that
-     * this data does not include.
+     * <p>The new cluster's first term is the current time in milliseconds since the epoch, and is always well above the
+     * stored term. It is therefore higher than the old cluster's terms. The exception is an old cluster that was itself
+     * restored or recovered after this data was written, on a machine whose clock was then ahead of this machine's
+     * current time.
      */
     public void beginNewCluster() throws StorageException {
         beginCluster(prepareChanges(world.timeMillis()), newClusterId(world));
     }
 
     /**
-     * Makes this member the only member of a new cluster like {@link #beginNewCluster()}, with the given policy for the
-     * revision numbers at which a store continues.
+     * Makes this member the only member of a new cluster like {@link #beginNewCluster()}. If the member runs a
+     * key-value store, the given policy determines the store's next revision number.
      *
      * @throws StartException if the policy cannot be used for this data, in which case nothing is changed
      */
@@ -433,9 +438,9 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Lets the cluster that was restored or recovered in this directory publish its events as soon as it starts. This
-     * is the offline equivalent of {@link EffectsControl#releasePublishers}. Has no effect if the application does not
-     * use effects.
+     * Allows the restored or recovered cluster in this directory to publish its events as soon as it starts. By
+     * default, publishing is suspended after a restore or recovery. This is the offline equivalent of
+     * {@link EffectsControl#releasePublishers}. Has no effect if the application uses no events, messages or timers.
      *
      * @throws StartException if this member is not the only member of its cluster
      */
@@ -466,8 +471,9 @@ public final class StoppedMember implements AutoCloseable {
 
     private void beginCluster(List<Entry> entries, long clusterId) throws StorageException {
         agreements().beforeRecovery(last.index());
-        // Change the cluster file before the log. After a crash in between, the member just waits for a majority. In
-        // the opposite order, it would become a leader in the old cluster.
+        // Write the new cluster ID before committing the entries that remove the other members. If the process crashes
+        // between the two steps, the member merely waits for a majority. With the opposite order, a crash would let the
+        // member become leader under the old cluster's ID.
         directory.setClusterFile(file.inNewCluster(clusterId));
         directory.setAwaitsVote(false);
         directory.setFounder(false);
@@ -507,8 +513,8 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Returns the changes that remove all other members. Each is a simple change, because a joint configuration could
-     * not be left without their votes.
+     * Returns the membership changes that remove all other members. The changes do not use joint consensus, because
+     * leaving a joint configuration would need the votes of the lost members.
      */
     private List<ConfChangeV2> changesToBeAlone() {
         ConfState now = members.state();

@@ -1,8 +1,9 @@
 package dev.coracle;
 
 /**
- * The policy for the revisions and fencing tokens at which a store continues after a restore or recovery. The numbers
- * must jump ahead, because the lost cluster may have issued revisions after the last surviving one.
+ * Determines the revision number at which a key-value store continues after a restore or recovery. The lost cluster may
+ * have issued revisions that the restored data does not contain. Revisions also serve as fencing tokens and must not be
+ * reused, so the store has to skip ahead to a higher number.
  */
 public enum StoreRevisions {
     /**
@@ -13,12 +14,13 @@ public enum StoreRevisions {
 
     /**
      * Revisions continue at ten times the current time in milliseconds since the epoch, which stays below
-     * 10<sup>14</sup>. Use this for clients that round larger numbers, such as Lua scripts. The restore or recovery is
-     * refused if the data is not a store's, or already has large revisions.
+     * 10<sup>14</sup>. Use this policy for clients that round larger numbers, such as Lua scripts. The restore or
+     * recovery is refused if the data does not belong to a key-value store, or already contains {@link #LARGE}
+     * revisions.
      *
-     * <p>Fencing tokens go backward if the store has ever used {@link #LARGE} revisions, even after the backup was
-     * taken. They also do so if the store has averaged more than 10,000 revisions per second since an earlier restore
-     * or recovery.
+     * <p>In two cases, new fencing tokens are lower than tokens that the store has already issued: if the store
+     * switched to {@code LARGE} revisions after the backup was taken, and if the store has averaged more than 10,000
+     * revisions per second since an earlier restore or recovery.
      */
     SMALL
 }

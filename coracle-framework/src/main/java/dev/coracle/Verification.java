@@ -11,10 +11,10 @@ import java.util.Map;
  *
  * @param index the log index at which the states were compared, or 0 if no member provided a digest
  * @param digests the hexadecimal SHA-256 digest of each compared member's snapshot, keyed by member ID
- * @param differing the IDs of the members whose digest differs from that of a majority of the compared members; all of
- *     them if there is no such majority
- * @param pinningChecked whether a member applied further commands before it wrote its snapshot. If so, the check would
- *     also have detected a snapshot that is not a point-in-time view
+ * @param differing the IDs of the members whose digest differs from the majority's. If no majority of the compared
+ *     members agrees, the list contains all compared members
+ * @param pinningChecked whether at least one member applied further commands between capturing its state and writing
+ *     it. If so, the verification also tested that later commands do not alter a captured state
  * @param problems one sentence for each difference and for each member that was not compared; empty if all members
  *     agree
  */

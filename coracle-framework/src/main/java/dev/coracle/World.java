@@ -57,10 +57,10 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
      */
     public interface Threads {
         /**
-         * Starts running a node's agents, which are the loops that do its work.
+         * Starts running the event loops (agents) of the given Raft node.
          *
-         * @param onError receives any exception that an agent throws and the node does not handle
-         * @return a handle whose {@code close} method stops the agents and waits for them
+         * @param onError receives any exception that an event loop throws and the node does not handle
+         * @return a handle whose {@code close} method stops the event loops and waits for them to finish
          */
         AutoCloseable run(RaftNode node, NodeConfig config, Clock clock, Consumer<Throwable> onError);
 
@@ -68,19 +68,23 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         Worker worker(String name);
 
         /**
-         * Creates a sequential worker that passes the exceptions of its tasks to {@code onError}. The default
-         * implementation ignores {@code onError}, which suits a simulation, because an exception fails the simulation.
+         * Creates a worker that runs tasks sequentially, and passes their exceptions to {@code onError}. The default
+         * implementation ignores {@code onError}. It is meant for simulations, in which any exception fails the whole
+         * run.
          */
         default Worker worker(String name, Consumer<Throwable> onError) {
             return worker(name);
         }
 
-        /** Returns a view of these threads whose new workers have the given purpose. The default implementation ignores the purpose. */
+        /**
+         * Returns a view of this thread provider whose new workers run on the thread pool for the given kind of task.
+         * The default implementation ignores the purpose.
+         */
         default Threads forPurpose(Purpose purpose) {
             return this;
         }
 
-        /** Runs a task that waits for the member's other threads to finish, such as a shutdown. */
+        /** Runs a task that may block until the member's other threads have finished, such as the member's shutdown. */
         void runToEnd(String name, Runnable task);
 
         /**
@@ -90,26 +94,29 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         Executor dependents();
 
         /**
-         * Returns the executor that runs the application's codecs for requests and responses. It must neither block nor
-         * run a task on the calling thread. Codecs must make progress even if all callbacks block, so the default is
-         * the executor of {@link #reserved}.
+         * Returns the executor that runs the application's codecs for requests and responses. The executor must neither
+         * block nor run a task on the calling thread.
+         *
+         * <p>The default is the callback executor of the {@link #reserved} threads, so that codecs keep running even if
+         * the application's callbacks block all other threads.
          */
         default Executor codecs() {
             return reserved().dependents();
         }
 
         /**
-         * Returns the executor that runs a topic's publisher, whose tasks may block. The executor itself must neither
-         * block nor run a task on the calling thread. The default is {@link #dependents}, which suits a simulation.
+         * Returns the executor that runs a topic's event publisher. The submitted tasks may block, but the executor
+         * itself must neither block nor run a task on the calling thread. The default, meant for simulations, is the
+         * callback executor {@link #dependents}.
          */
         default Executor publishers(String topic) {
             return dependents();
         }
 
         /**
-         * Returns a view of these threads with a separate {@link #dependents} executor, so that a module such as the
-         * store never waits for the application's callbacks. The default returns this instance, which suits a
-         * simulation.
+         * Returns a view of this thread provider with its own callback executor ({@link #dependents}). Modules such as
+         * the key-value store use this view so that slow application callbacks cannot delay them. The default
+         * implementation, meant for simulations, returns this instance.
          */
         default Threads reserved() {
             return this;
@@ -198,17 +205,19 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
      */
     public interface Pools extends AutoCloseable {
         /**
-         * Returns the threads for one group. Their workers can be used immediately, but {@link Threads#run} only after
-         * {@link #start}.
+         * Returns the thread provider for one group. Its workers can be used immediately, but its {@link Threads#run}
+         * method may be called only after {@link #start}.
          *
          * @param group the group's name
-         * @param reserved whether the group gets a dedicated apply thread, and threads that other groups cannot exhaust
+         * @param reserved true to give the group a dedicated thread for applying commands, and further threads that
+         *     other groups cannot use up
          */
         Threads forGroup(String group, boolean reserved);
 
         /**
-         * Lets a simulation wrap the state machine of each starting replica, except the root group's. The wrapper works
-         * as in {@link RaftBuilder#start(World, StateMachine)}.
+         * Lets a simulation wrap the state machine of a starting replica, as
+         * {@link RaftBuilder#start(World, StateMachine)} does for a standalone member. This method is not called for
+         * the root group, which stores the list of groups.
          *
          * @return the state machine to which the replica applies commands; by default the given one
          */
@@ -218,8 +227,8 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         }
 
         /**
-         * Returns the executor with which log maintenance syncs many files in parallel. The default runs tasks on the
-         * calling thread, which suits a simulation.
+         * Returns the executor that the maintenance of the shared log uses to sync many files to disk in parallel. The
+         * default implementation, meant for simulations, runs tasks on the calling thread.
          */
         default Executor diskHelpers() {
             return Runnable::run;
@@ -255,7 +264,7 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
 
         /**
          * Runs a task periodically until this worker is closed, even if the task throws. The production implementation
-         * reschedules without allocating, so the task keeps running after the heap has been full.
+         * allocates no memory to reschedule the task, so the task keeps running even after an {@code OutOfMemoryError}.
          *
          * @param periodNanos the period in nanoseconds, greater than 0
          */
@@ -322,9 +331,9 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         Network bind(Binding binding) throws IOException;
 
         /**
-         * Opens a host's listening port for its root group, like {@link #bind}. The host's ID must be below 2^32.
-         * Further groups can be {@linkplain Network#attach attached} to the result. Hosts and standalone members reject
-         * each other's connections.
+         * Opens a host's listening port, like {@link #bind}, and returns the endpoint of the host's root group, which
+         * stores the list of groups. Further groups can be {@linkplain Network#attach attached} to that endpoint. The
+         * host's ID must be below 2^32. Hosts and standalone members reject each other's connections.
          *
          * @throws UnsupportedOperationException in the default implementation
          */

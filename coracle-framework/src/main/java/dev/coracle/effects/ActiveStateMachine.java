@@ -49,7 +49,7 @@ public interface ActiveStateMachine<C, R extends @Nullable Object> extends State
      * machine without knowing about effects.
      */
     @Override
-    @SuppressWarnings("unchecked") // The member has made the effects for this machine's commands.
+    @SuppressWarnings("unchecked") // Safe: the effects were created for this machine's commands.
     default R apply(C command, EntryInfo entry) {
         Optional<Effects<?>> effects = entry.effects();
         return effects.isPresent() ? apply(command, (Effects<C>) effects.get()) : apply(command);

@@ -34,7 +34,10 @@ public class ActiveValueStateMachine<C, R extends @Nullable Object, V> extends V
         Next<V, R> apply(V value, C command, Effects<C> effects);
     }
 
-    /** The effects of the command that is being applied. */
+    /**
+     * Holds the {@link Effects} argument of the command that is being applied, so that the transition function can
+     * access it.
+     */
     private final AtomicReference<@Nullable Effects<C>> current;
 
     /** Creates a state machine from an initial state, a codec for snapshots of the state, and a transition function. */

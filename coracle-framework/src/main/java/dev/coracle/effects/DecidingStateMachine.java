@@ -9,12 +9,15 @@ import org.jspecify.annotations.Nullable;
  * A state machine whose leader executes client requests and replicates only the resulting changes. For Coracle's own
  * modules; applications do not need this interface.
  *
- * <p>Clients send <em>calls</em> with {@code RaftClient.call}, and calls are not written to the log. The leader
- * computes the changes for a batch of calls, and proposes them as one command.
+ * <p>Clients send requests, known as <em>calls</em>, with {@code RaftClient.call}. Calls are not written to the log.
+ * Instead, the leader computes the changes for a batch of calls, and proposes those changes as one command.
  *
- * <p>A command of another leader may be applied first, so each command must identify the state that it was computed
- * from. If that state is outdated, {@code apply} throws a {@code CommandRefusedException}, and the calls are retried.
- * Messages from other groups are passed to {@code apply} as usual, which should only store them.
+ * <p>After a leader change, the state may have changed by the time that such a command is applied. Each command must
+ * therefore identify the state that it was computed from. If that state is outdated, {@code apply} throws a
+ * {@code CommandRefusedException}, and the calls are retried.
+ *
+ * <p>Messages from other groups are passed to {@code apply} as usual. That method should only store them, so that the
+ * leader can execute them in a later batch.
  *
  * @param <C> the type of the commands, calls and messages
  * @param <R> the type of the responses
@@ -28,8 +31,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         /** A call that is never retried if its outcome is unknown. */
         SINGLE,
         /**
-         * An idempotent call, which is retried like a query. The state machine detects duplicates, and refuses a
-         * duplicate if it refused the original call.
+         * An idempotent call, which is retried even if its outcome is unknown. The state machine must detect
+         * duplicates. If it refused the original call, it must also refuse the duplicate.
          */
         REPEATABLE,
         /**
@@ -65,8 +68,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         void answer(R answer);
 
         /**
-         * Rejects this call without any change, because the group has no capacity left for the call's events and
-         * messages.
+         * Rejects this call without changing any state, because the group has no capacity left to store the events and
+         * messages that the call would produce.
          */
         void refuseAsFull();
     }
@@ -86,8 +89,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         long term();
 
         /**
-         * Returns the time at which this batch started. The leader's clock is checked against the clocks of the other
-         * members.
+         * Returns the wall-clock time at which this batch started. The time comes from the leader's clock, which is
+         * compared with the other members' clocks to guard against a wrong setting.
          */
         Instant now();
 
@@ -95,8 +98,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         int requiredApplicationVersion();
 
         /**
-         * Returns the level (format version) that the cluster requires, or 0 if it is unknown. The state machine must
-         * not write the formats of a higher level.
+         * Returns the minimum data format version (format level) that all members of the cluster must support, or 0 if
+         * it is unknown. The state machine must not write data in a format that needs a higher level.
          */
         default int requiredLevel() {
             return 0;
@@ -106,34 +109,35 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         boolean isOver();
 
         /**
-         * Returns true if timers and messages must not run in this batch. Either the group is a restored copy that is
-         * waiting for {@link EffectsControl#releasePublishers}, or this member will transfer its leadership after the
-         * batch.
+         * Returns true if timers and received messages must not run in this batch. This is the case if the group is a
+         * restored copy that is waiting for {@link EffectsControl#releasePublishers}, or if this member will transfer
+         * its leadership after the batch.
          */
         boolean isHeld();
 
         /**
-         * Returns the group's remaining capacity for events and messages, in bytes. The state machine must respect this
-         * limit itself, because a command that exceeds it is not refused.
+         * Returns the group's remaining capacity for outgoing events and messages, in bytes. The framework does not
+         * enforce this limit for the proposed command, so the state machine must stay within it.
          */
         long roomBytes();
 
         /**
-         * Returns true if the backlog of received messages ({@link #receivedBytes}) has reached its limit. Only the
-         * commands in that backlog should then send new messages.
+         * Returns true if the backlog of received but unprocessed messages ({@link #receivedBytes}) has reached its
+         * limit. In that case, the state machine should send new messages only while it processes messages from that
+         * backlog.
          */
         boolean hasReceivedTooMuch();
 
         /**
-         * Returns the fraction of replicas, from 0 to 1, whose state machines have responded in the last few seconds.
-         * The replicas are probed only when this method is called.
+         * Returns the fraction of the group's replicas, from 0 to 1, whose state machines have responded to a liveness
+         * probe in the last few seconds. Probes are sent only when this method is called.
          */
         double respondingPart();
 
         /**
-         * Returns true if this member may now run a command that is suspected of crashing the process. Hosts take turns
-         * every few seconds, so that groups on the same hosts put only one host at risk at a time. If the result is
-         * true, {@link #respondingPart} has just been measured.
+         * Returns true if this member may now run a command that is suspected of crashing the process. The permission
+         * rotates among the hosts every few seconds, so that such commands can crash only one host at a time. A result
+         * of true also means that {@link #respondingPart} is up to date.
          *
          * @deprecated Entities no longer schedule retries this way. Use {@link #respondingPart} alone.
          */
@@ -154,8 +158,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      * modules; applications do not need this type.
      *
      * @param timers the number of pending timers
-     * @param firstTimerMillis a lower bound for the due time of all timers that are not parked, in milliseconds since
-     *     the epoch. A batch that runs after this time advances the bound
+     * @param firstTimerMillis a lower bound for the earliest due time of the timers, in milliseconds since the epoch,
+     *     ignoring failed or paused timers. Once this time has passed, the next batch must raise the bound
      * @param keys the number of stored idempotency keys
      * @param parked the number of failed or paused timers and messages, reported as {@link EffectsStatus#parked}
      * @param waitingMessages the number of received messages that have not run yet, reported as
@@ -167,18 +171,21 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
     }
 
     /**
-     * Processes a batch of calls and returns the command to propose, without changing the state. The result must be
-     * present if the batch responded to any call. For Coracle's own modules; applications do not need this method.
+     * Processes a batch of client calls, without changing the state, and returns a command that describes the resulting
+     * changes. If this method has responded to any call, it must return a command. An exception stops the replica. For
+     * Coracle's own modules; applications do not need this method.
      *
-     * <p>The leader calls this method on its apply thread when no earlier command is in flight: after an election, a
-     * command, a call or a message, and periodically while the group is full or its timers and messages are on hold. An
-     * exception stops the replica.
+     * <p>The leader invokes this method on the thread that applies commands, and only when no earlier command is in
+     * flight. It does so after its election, after applying a command, and when a call or message arrives. It also does
+     * so periodically while the group has no capacity for outgoing events and messages, or while its timers and
+     * messages are suspended.
      */
     Optional<C> decide(Turn<C, R> turn);
 
     /**
-     * Returns the total size of the received messages that have not run yet, which counts toward the backpressure on
-     * senders. May be called from any thread. For Coracle's own modules; applications do not need this method.
+     * Returns the total size in bytes of the messages that this group has received from other groups but has not
+     * processed yet. If this backlog grows too large, the sending groups are slowed down. May be called from any
+     * thread. For Coracle's own modules; applications do not need this method.
      */
     long receivedBytes();
 

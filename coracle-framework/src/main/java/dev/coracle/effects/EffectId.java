@@ -5,12 +5,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Identifies an effect, such as an event or a message, by its position in the group's log. Later effects have greater
- * IDs, even after a restore from a backup.
+ * Identifies an event, message or timer (an effect) by the position of the command that caused it in the group's log.
+ * Later effects have greater IDs, even after a restore from a backup.
  *
  * @param term the term of the log entry whose command caused the effect
  * @param index the index of that log entry
- * @param position orders the events of one command, and likewise its messages to one group
+ * @param position the sequence number of the effect within that command. It orders the command's events, and separately
+ *     its messages to each recipient
  */
 public record EffectId(long term, long index, int position) implements Comparable<EffectId> {
     /** A sentinel ID that is less than the ID of any effect. */

@@ -31,8 +31,9 @@ public interface Effects<C> {
     }
 
     /**
-     * Returns true if effects are enabled. They are disabled, and are discarded, only while an application that sets
-     * {@code effectsSince} is waiting for all members to reach that version.
+     * Returns true if events, messages and timers are enabled. They are disabled only during a rolling upgrade, until
+     * all members run the application version given in {@code RaftBuilder.effectsSince}. While they are disabled,
+     * anything that a command emits, sends or schedules is discarded.
      */
     boolean areActive();
 

@@ -38,8 +38,8 @@ public interface EffectsControl {
 
     /**
      * Resumes the publishing of events, which is suspended after a cluster has been restored from a backup or
-     * recovered. A group that was restored under another name also resumes its timers and messages. Has no effect on
-     * any other cluster.
+     * recovered. If the group was restored under another name, its timers and messages are suspended too, and this
+     * method also resumes them. Has no effect if nothing is suspended.
      *
      * @return a future that completes when publishing has been enabled
      */
@@ -54,12 +54,15 @@ public interface EffectsControl {
     CompletableFuture<@Nullable Void> dropEvents(String topic, EffectId upTo);
 
     /**
-     * Accepts a {@link Gap} in the messages to another group, so that delivery resumes. A gap arises when sender and
-     * recipient were restored from different points in time. Messages in the gap stay lost, or stay applied although
-     * the sender no longer has the commands that sent them.
+     * Resumes the delivery of messages to another group, after delivery has stopped because of a {@link Gap}. A gap
+     * arises when sender and recipient were restored to different points in time, and so disagree about which messages
+     * have been delivered.
      *
-     * <p>A restored group also waits for a recipient that has been deleted. In that case, this method causes the
-     * waiting messages to be returned to the sender.
+     * <p>Accepting the gap does not repair it. Messages that the recipient has lost are not sent again. Messages that
+     * the recipient has applied stay applied, even if the sender has lost the commands that sent them.
+     *
+     * <p>Delivery also stops if a restored group has messages for a recipient that no longer exists. In that case, this
+     * method returns the waiting messages to the sender.
      *
      * @param group the name of the recipient, such as {@code accounts/3}
      * @return a future that completes when the gap has been accepted, or fails if there is no such gap

@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * One member's view of a group's pending events, timers and messages. Later versions may add record components, so use
- * the accessors rather than the constructor or record patterns.
+ * One member's view of a group's pending effects: its events, timers and messages. Later versions may add record
+ * components, so use the accessors rather than the constructor or record patterns.
  *
  * @param active whether effects are {@linkplain Effects#areActive enabled}
  * @param publishersHeld whether publishing is suspended until {@link EffectsControl#releasePublishers}, because the
@@ -15,17 +15,19 @@ import java.util.List;
  * @param timers the number of pending timers
  * @param overdue how long the earliest timer has been overdue, or zero if no timer is due
  * @param keys the number of stored {@linkplain Once idempotency keys}, some of which may have expired
- * @param returned the total number of this group's messages that have been returned to it
+ * @param returned the total number of messages that this group sent and that came back as refused or undeliverable
  * @param usage the memory usage and limits of the backlogs, timers and idempotency keys; empty if the group uses none
  *     of them
- * @param copyHeld whether timers and messages are suspended too, because the group was restored under another name
- * @param recorded whether effects are recorded in the log, so that a change in the application's behavior is detected.
- *     This requires format level 8
+ * @param copyHeld whether timers and messages are suspended in addition to publishing, because the group was restored
+ *     under another name
+ * @param recorded whether the log records the effects of commands, so that a member whose code produces different
+ *     effects is detected. This requires data format level 8
  * @param refusedTimers the number of timer commands that were refused since this member started
- * @param gaps the gaps that the leader has found in this group's messages; empty on followers
+ * @param gaps the disagreements between this group and its recipients about which messages have been delivered; empty
+ *     on followers
  * @param parked the number of entity timers and messages that have failed or are paused
- * @param waitingMessages the number of received entity messages that have not run yet, including those blocked behind a
- *     parked message
+ * @param waitingMessages the number of received entity messages that have not run yet, including those queued behind a
+ *     failed or paused message
  */
 public record EffectsStatus(
         boolean active,
@@ -73,8 +75,8 @@ public record EffectsStatus(
     }
 
     /**
-     * Creates a status with only the components that a member at format level 7 reports. The other components are
-     * false, zero or empty.
+     * Creates a status with only the components that older members (data format level 7) report. The other components
+     * are false, zero or empty.
      */
     public EffectsStatus(
             boolean active,

@@ -4,8 +4,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mismatch between the messages that one group has delivered and those that another group has received, caused by a
- * restore or a recovery. Further messages between the two groups wait until an operator accepts the gap.
+ * A disagreement between two groups about which messages have been delivered from one to the other. A gap arises when a
+ * restore or recovery has rolled back one of the groups. Further messages between the two groups wait until an operator
+ * calls {@link EffectsControl#acceptGap}.
  */
 public final class Gap {
     private final String sender;
@@ -49,7 +50,7 @@ public final class Gap {
         return received;
     }
 
-    /** Returns a human-readable description of what is missing and how to resolve the gap. */
+    /** Returns a human-readable description of which messages are missing, and of how to resume delivery. */
     public String text() {
         return text;
     }

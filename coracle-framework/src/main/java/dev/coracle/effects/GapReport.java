@@ -21,14 +21,17 @@ public final class GapReport {
         this.problems = Collections.unmodifiableMap(new TreeMap<>(problems));
     }
 
-    /** Returns the message gaps that were found or accepted. */
+    /**
+     * Returns the gaps that were found or accepted. Each gap is a disagreement between two groups about which messages
+     * have been delivered.
+     */
     public List<Gap> gaps() {
         return gaps;
     }
 
     /**
-     * Returns the groups that could not be checked completely and may have further gaps, as a map from group name to
-     * reason.
+     * Returns the groups that could not be checked completely for lost messages, as a map from group name to reason.
+     * These groups may have gaps that this report does not list.
      */
     public Map<String, String> problems() {
         return problems;
@@ -42,8 +45,8 @@ public final class GapReport {
     }
 
     /**
-     * Returns true if any group has been deleted or replaced by a restored copy, even if a deleted group was later
-     * restored. A restore or recovery may then have lost messages to or from those groups without a gap being reported.
+     * Returns true if any group has ever been deleted, or replaced by a restored copy. If so, this report may be
+     * incomplete: messages to or from such a group may have been lost in a restore or recovery without being detected.
      */
     public boolean hasGoneGroups() {
         return hasGoneGroups;

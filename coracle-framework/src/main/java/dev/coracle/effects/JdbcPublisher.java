@@ -64,11 +64,12 @@ public final class JdbcPublisher<T> implements Publisher<T> {
     }
 
     /**
-     * Passes the events that the database does not have yet to the writer, using a connection that the caller manages.
-     * If auto-commit is off, the writes join the caller's transaction, which the caller must commit before its
-     * publisher returns. If auto-commit is on, this method runs its own transaction.
+     * Writes a batch of events exactly once, using a connection that the caller manages. Events that the database
+     * already contains are skipped, and the rest are passed to {@code writer}.
      *
-     * <p>Any failure rolls back the whole transaction. If the rollback fails too, the connection is closed.
+     * <p>If auto-commit is off, the writes join the caller's transaction, which the caller must commit before it
+     * reports the batch as published. If auto-commit is on, this method runs its own transaction. Any failure rolls
+     * back the whole transaction. If the rollback fails too, the connection is closed.
      *
      * @param connection a connection that no other thread uses during the call
      * @param table the unquoted, optionally schema-qualified name of the table that stores the topic's last event IDs
@@ -95,7 +96,8 @@ public final class JdbcPublisher<T> implements Publisher<T> {
             if (autoCommit) {
                 connection.setAutoCommit(false);
             }
-            // Sorted, so that all transactions lock the rows in the same order.
+            // Process the event sources in sorted order, so that concurrent transactions lock their rows in the same
+            // order and cannot deadlock.
             Map<String, List<Event<T>>> bySource =
                     events.stream().collect(Collectors.groupingBy(Event::source, TreeMap::new, Collectors.toList()));
             for (List<Event<T>> ofSource : bySource.values()) {
@@ -126,8 +128,9 @@ public final class JdbcPublisher<T> implements Publisher<T> {
         }
         if (!fresh.isEmpty()) {
             writer.write(connection, List.copyOf(fresh));
-            // Update the ID after the writer has run. If the writer swallowed an SQL error, PostgreSQL fails this
-            // statement, but does not always fail the commit.
+            // Store the last event ID after the application's writer has run, so that this statement detects an SQL
+            // error that the writer swallowed. After such an error, PostgreSQL fails every further statement, but does
+            // not always fail the commit.
             sources.advance(connection, row, last);
         }
     }
@@ -140,7 +143,8 @@ public final class JdbcPublisher<T> implements Publisher<T> {
             }
         } catch (SQLException | RuntimeException notRolledBack) {
             suppress(failure, notRolledBack);
-            // Abort the connection: any further use could commit half a batch, and so does close() with some drivers.
+            // The rollback failed, so abort the connection. Otherwise, a later use of the connection could commit half
+            // a batch. With some drivers, even close() commits.
             try (connection) {
                 connection.abort(Runnable::run);
             } catch (SQLException | RuntimeException notClosed) {
@@ -149,7 +153,10 @@ public final class JdbcPublisher<T> implements Publisher<T> {
         }
     }
 
-    /** Adds a suppressed exception, unless a broken connection has thrown the same exception object again. */
+    /**
+     * Adds {@code later} to {@code failure} as a suppressed exception, unless both are the same object. A broken
+     * connection may throw the same exception object twice.
+     */
     private static void suppress(Throwable failure, Exception later) {
         if (!later.equals(failure)) {
             failure.addSuppressed(later);

@@ -1,8 +1,8 @@
 package dev.coracle.effects;
 
 /**
- * The position up to which a restored or recovered state contains the events of one group. If a consumer received an
- * event with a greater ID from that group before the restore, the command that emitted the event has been lost.
+ * Identifies the last event of a group that survived a restore or recovery. If a consumer received an event with a
+ * greater ID from that group before the restore, the command that emitted that event has been lost.
  */
 public final class LastEvent {
     private final String source;
@@ -40,9 +40,12 @@ public final class LastEvent {
     }
 
     /**
-     * Returns the index of the last log entry that was known to be committed. It is lower than the index of {@link #id}
-     * only after a recovery, which keeps the surviving member's whole log. If a later leader had replaced the entries
-     * in between, consumers mistake the events and messages of those entries for duplicates.
+     * Returns the index of the last log entry that was known to be committed when the group was restored or recovered.
+     *
+     * <p>After a restore, this index is not lower than the index of {@link #id}. After a recovery it can be lower,
+     * because a recovery also keeps the surviving member's uncommitted entries. The old cluster may have replaced those
+     * entries with entries of a higher term. If so, consumers that saw the replacements will wrongly discard the events
+     * and messages of the kept entries as duplicates.
      */
     public long committedIndex() {
         return committedIndex;

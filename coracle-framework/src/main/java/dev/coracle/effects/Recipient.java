@@ -9,14 +9,13 @@ import java.util.zip.CRC32C;
 
 /**
  * The address of a group to which messages can be {@linkplain Effects#send sent}. Obtain one from
- * {@code GroupType.recipient}. For a set of shards, {@link #of(String)} selects the same shard for a key as
- * {@code Shards.of}.
+ * {@code GroupType.recipient}. For a set of shards, call {@link #of(String)} to address the shard that owns a key.
  *
  * @param name the name of a group or of a set of shards
  * @param type the name of the expected group type; if the group has another type, messages are returned to the sender
  * @param commands the codec for the recipient's commands
- * @param commandVersion returns the application version that a command requires; the message waits until all hosts run
- *     that version
+ * @param commandVersion returns the minimum application version needed to apply a command; a message is not delivered
+ *     until all hosts run that version
  * @param keyHash the unsigned CRC32C of the key that selects the shard, or -1 if there is no key
  * @param <C> the type of the recipient's commands
  */

@@ -42,8 +42,8 @@ public final class RecordingEffects<C> implements Effects<C> {
 
     private record Sent(Recipient<?> recipient, Object command) {
         /**
-         * Checks whether this message was sent to the given recipient. A recipient without a key matches all its
-         * shards.
+         * Checks whether this message was sent to the given recipient. If that recipient is a set of shards with no key
+         * selected, a message to any of its shards matches.
          */
         boolean isFor(Recipient<?> wanted) {
             return recipient.name().equals(wanted.name())
@@ -110,10 +110,11 @@ public final class RecordingEffects<C> implements Effects<C> {
 
     /**
      * Delivers the currently recorded {@link #messages} for a recipient in order, and removes them from this recorder.
+     * If the receiver refuses a message, this method calls the sender's {@code onReturned} and applies the resulting
+     * compensating command to the sender.
      *
      * @param receiver applies one message, for example {@code command -> depot.apply(command, depotEffects)}
-     * @param sender the sending state machine. For each message that the receiver refuses, the compensating command
-     *     from its {@code onReturned} is applied to it
+     * @param sender the state machine that sent the messages
      */
     @SuppressWarnings("unchecked") // Safe, because a recipient's name determines its command type.
     public <T> void deliver(Recipient<T> recipient, Consumer<? super T> receiver, ActiveStateMachine<C, ?> sender) {

@@ -9,24 +9,28 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The database table in which a {@link JdbcPublisher} stores the last event ID of each source. For portability, the SQL
- * avoids vendor-specific syntax, ordering of strings (which depends on the collation), and empty strings (which Oracle
- * treats as NULL).
+ * The database table in which a {@link JdbcPublisher} stores the ID of the last event written from each source
+ * (emitting group).
+ *
+ * <p>To work on all databases, the SQL uses no vendor-specific syntax. It never sorts strings, because their order
+ * depends on the collation, and never stores empty strings, because Oracle treats them as NULL.
  */
 final class SourceTable {
     private static final Pattern NAME = Pattern.compile("[\\p{L}_][\\p{L}\\d_$]*(\\.[\\p{L}_][\\p{L}\\d_$]*){0,2}");
 
     /**
-     * The primary key of the row that records the table's topic. It cannot collide with a source, which is hexadecimal.
+     * The primary key of the special row that stores the topic's name. All other rows are keyed by hexadecimal source
+     * IDs, so this key cannot collide with them.
      */
     private static final String TOPIC_ROW = "topic";
 
     private static final String SERIALIZATION_FAILURE = "40001";
 
     /**
-     * A row of the table.
+     * A row of the table, which holds the ID of the last event written from one source.
      *
-     * @param text the value of {@code last_id}, which may be null or blank if the application inserted the row
+     * @param text the value of the {@code last_id} column, which may be null or blank if the application inserted the
+     *     row
      */
     record Row(String source, @Nullable String text) {
         EffectId lastId() {
@@ -47,8 +51,8 @@ final class SourceTable {
     }
 
     /**
-     * Locks and reads a source's row, and inserts it if necessary. If two transactions insert the row concurrently, one
-     * fails on the primary key.
+     * Locks and reads the row that holds the last event ID of the given source, inserting the row if it is missing. If
+     * two transactions insert the row concurrently, one of them fails with a primary key violation.
      */
     Row lock(Connection connection, String source) throws SQLException {
         // Lock with a no-op UPDATE. Not all databases support SELECT FOR UPDATE, and SQLite waits for other writers
@@ -64,8 +68,9 @@ final class SourceTable {
     }
 
     /**
-     * Stores a source's new last ID, and fails if the row has changed since it was read. The check is needed because
-     * {@link #lock} does not lock a row that was inserted between its statements.
+     * Stores the ID of the last event written from a source, and fails if the source's row has changed since it was
+     * read. The row can change despite {@link #lock}: if another transaction inserts it between that method's UPDATE
+     * and SELECT, the row is read without being locked.
      */
     void advance(Connection connection, Row row, EffectId last) throws SQLException {
         String sql = "UPDATE " + table + " SET last_id = ? WHERE source = ? AND last_id ";
