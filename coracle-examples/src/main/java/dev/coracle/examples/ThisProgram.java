@@ -28,8 +28,8 @@ public final class ThisProgram {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(jvmOptions);
         for (String option : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
-            // Pass on the restrictions on sun.misc.Unsafe. Other options are not inherited, because a debugger's port,
-            // for example, is already in use.
+            // Pass on only the JVM option that restricts sun.misc.Unsafe. Other options could break the child process;
+            // for example, a debugger's port is already in use.
             if (option.startsWith("--sun-misc-unsafe")) {
                 command.add(option);
             }

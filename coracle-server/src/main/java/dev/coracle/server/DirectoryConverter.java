@@ -8,8 +8,9 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Parses the path of a data directory on the command line. A mangled path would start an empty cluster, so a suspicious
- * path is accepted only if the directory exists.
+ * Parses the path of a data directory on the command line. A path that looks like a quoting mistake, such as one with
+ * an unexpanded {@code ~} or variable, is accepted only if the directory already exists. Otherwise the member would
+ * create a new directory and start an empty cluster.
  */
 public final class DirectoryConverter implements ITypeConverter<Path> {
     private static final Pattern UNEXPANDED = Pattern.compile("^[~\"']|\\$[{(\\w]");

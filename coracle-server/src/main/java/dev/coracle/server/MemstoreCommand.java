@@ -24,8 +24,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /**
- * The {@code memstore} command, which runs one member of a replicated map from numbers to strings. It combines
- * raftify's two memstore programs.
+ * The {@code memstore} command, which runs one member of a replicated map from numbers to strings. It corresponds to
+ * the memstore example programs of raftify, a Raft framework for Rust.
  *
  * <p>The command prints one line to standard output when it starts accepting requests. It exits with status 0 after a
  * termination signal, or when the member has left or been removed from its cluster. On a failure it prints one line to
@@ -39,7 +39,10 @@ import picocli.CommandLine.Mixin;
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {MemberProcess.ENDED, MemberProcess.FAILED, MemberProcess.WRONG_ARGUMENTS})
 public class MemstoreCommand implements Callable<Integer> {
-    /** The prefix of the error message for an address that cannot be bound. The caller may try another address. */
+    /**
+     * The prefix of the error message that the command prints if it cannot bind an address. A parent process can look
+     * for this prefix, and restart the command with another address.
+     */
     public static final String CANNOT_LISTEN = MemberProcess.CANNOT_LISTEN;
 
     @Mixin

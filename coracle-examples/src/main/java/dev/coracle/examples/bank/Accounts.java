@@ -34,20 +34,20 @@ public final class Accounts
     /** Moves money to an account on any shard. */
     public record Transfer(String from, String to, long cents) implements Request {}
 
-    /** The second half of a transfer, or its refund. */
+    /** A command that adds money to an account. It completes a transfer, or refunds a transfer that failed. */
     public record Credit(String account, long cents, String from) implements Request {
         Credit refund() {
             return new Credit(/* account= */ from, cents, /* from= */ account);
         }
     }
 
-    /** Takes money off an account until the hold expires. */
+    /** A command that deducts money from an account temporarily, and returns the money after the given duration. */
     public record Hold(String account, long cents, Duration duration) implements Request {}
 
     /** Asks for a balance. */
     public record Balance(String account) implements Request {}
 
-    /** Asks for the number of an account's bookings. */
+    /** A query for the number of an account's bookings (balance changes). */
     public record Bookings(String account) implements Request {}
 
     /** The event published for each balance change. Bookings are numbered per account. */
@@ -62,13 +62,13 @@ public final class Accounts
     private static final int MAX_HOLD_DAYS = 365;
     private static final Codec<Books> BOOKS = Codec.records(Books.class);
 
-    /** The type of the shards. */
+    /** The group type of the shards that store the accounts. */
     public static final GroupType<Request, Long, Accounts> TYPE = GroupType.of(
                     "accounts", group -> new Accounts(), Codec.records(Request.class), Codec.int64())
             .stateCodec(BOOKS)
             .commandCheck(Accounts::check);
 
-    /** The topic of the bookings. */
+    /** The topic to which an event is published for each balance change (booking). */
     public static final Topic<Booked> BOOKINGS = Topic.of("bookings", Codec.records(Booked.class));
 
     static final Recipient<Request> SHARDS = TYPE.recipient("accounts");
@@ -77,7 +77,10 @@ public final class Accounts
 
     Accounts() {}
 
-    /** Keeps incomplete commands out of the log, since an exception in {@code apply} would stop the shard. */
+    /**
+     * Rejects a command with a missing field before it is proposed, because an exception in {@code apply} would stop
+     * the shard.
+     */
     static void check(Request request) {
         if (request instanceof Open open) {
             require("account", open.account);
@@ -136,7 +139,10 @@ public final class Accounts
         return account;
     }
 
-    /** Changes a balance and publishes the booking. Refusing the command also discards its effects. */
+    /**
+     * Changes an account's balance, and publishes an event for the change. If the command is refused, the events,
+     * messages and timers that it has already created are discarded too.
+     */
     private long book(String name, Account before, long cents, Effects<Request> effects) {
         Account after = new Account(before.cents + cents, before.bookings + 1);
         if (after.cents < 0) {

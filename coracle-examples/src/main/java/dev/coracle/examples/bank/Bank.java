@@ -54,14 +54,15 @@ public final class Bank {
     }
 
     /**
-     * Waits until no money is in transit, and compares the balances with each other and with the published bookings.
+     * Waits until all transfers have completed, and then checks that the balances add up to the opening total and match
+     * the published balance changes (bookings).
      *
      * @return the number of bookings
      * @throws IOException if money or an event is missing or duplicated
      */
     public long audit() throws IOException, InterruptedException, ExecutionException {
-        // Check several times: a shard that was checked early may then get a message from a shard that is checked
-        // later, and return it.
+        // Check all shards several times, because they are checked one by one. A shard that was already found idle may
+        // still get a message from another shard, and send a refund.
         for (int round = 0; round < 3; round++) {
             await(
                     "the effects were not carried out",
@@ -98,8 +99,9 @@ public final class Bank {
     }
 
     /**
-     * Reads the published amounts in cents, by account and booking number. A booking made after the restore has a
-     * greater event ID, so it replaces one that was lost with the hosts.
+     * Reads the published amounts in cents, keyed by account and booking number. After a restore from a backup, booking
+     * numbers can be reused. In that case the later booking, which has the greater event ID, replaces the one that was
+     * lost.
      */
     private static Map<String, Long> readStatement(Path file) throws IOException {
         Map<String, Long> cents = new HashMap<>();

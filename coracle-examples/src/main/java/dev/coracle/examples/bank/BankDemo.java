@@ -54,8 +54,9 @@ public final class BankDemo implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        // Load RocksDB here to fail early. The archive does not include it, and the command line explains the remedy
-        // only if this process finds it missing.
+        // Load a RocksDB class now, so that the demo fails early if the library is missing. The distribution does not
+        // include RocksDB, and the error message that explains how to add it is printed only if this process fails, not
+        // a child process.
         Class<?> unused = RocksDB.class;
         Signals.onStop(Thread.currentThread()::interrupt);
         Path folder = Files.createTempDirectory("coracle-bank-");
@@ -124,7 +125,8 @@ public final class BankDemo implements Callable<Integer> {
     }
 
     /**
-     * Waits until a host can be stopped without any remark, which would mean that a group has too few voters so far.
+     * Waits until the cluster reports, without any warning, that the host can be stopped safely. A warning would mean
+     * that some Raft group does not have enough voters yet.
      */
     private static void awaitCanStop(HostClient client, String address)
             throws IOException, InterruptedException, ExecutionException {

@@ -14,7 +14,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * Sends transfers and holds until it is closed. Each request is sent twice, as by a browser that has lost its connection.
+ * A workload that sends transfers and temporary holds on money until it is closed. Each request is sent twice, to
+ * simulate a browser that retries after losing its connection.
  *
  * @deprecated the demo uses {@link dev.coracle.examples.ledger.Payers}
  */

@@ -355,7 +355,8 @@ public final class Demo implements Callable<Integer> {
     }
 
     private void offer() throws InterruptedException, DemoFailedException {
-        // The killed member has lost its history; the page of the new leader shows the writes and the outage.
+        // Print the leader's URL, because its status page shows the writes and the outage. The killed member lost that
+        // history when it restarted.
         print(
                 "The cluster stays up until Ctrl+C. See it at %s/ in a browser, or try in another terminal:",
                 leader(members).url());
@@ -418,8 +419,8 @@ public final class Demo implements Callable<Integer> {
 
     /** Stops all member processes, and waits for them to exit. */
     private void end() {
-        // Clear the interrupt from an earlier signal, which asked for this shutdown. A new signal cuts the waits below
-        // short.
+        // Clear the interrupt flag, which a signal may have set to request this shutdown. A second signal can still
+        // interrupt the waits below.
         Thread.interrupted();
         members.forEach(MemstoreProcess::stop);
         members.forEach(MemstoreProcess::awaitEnd);

@@ -16,7 +16,10 @@ import java.util.OptionalLong;
  * demo kills processes. Only reads are ever retried.
  */
 public final class Web {
-    /** A client timeout slightly longer than a member's own request timeout. */
+    /**
+     * An HTTP timeout that is slightly longer than the time after which a member fails a request itself, so that the
+     * client receives the member's error.
+     */
     public static final Duration PATIENT = Duration.ofSeconds(7);
 
     private final Duration timeout;

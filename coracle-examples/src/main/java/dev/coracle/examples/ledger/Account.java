@@ -8,12 +8,15 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Refusal;
 import java.time.Duration;
 
-/** All rules of the bank. Only accounts that were opened take money. */
+/** The account entity, with all of the bank's business logic. An account must be opened before it can receive money. */
 record Account(long cents, long bookings) {
     static final EntityType<Account> TYPE = EntityType.of("accounts", Account.class, Request.class);
     static final Topic<Booking> BOOKED = Topic.of("booked", Codec.records(Booking.class));
     static final String FEES = "fees";
-    /** It differs between the hosts during a deployment. */
+    /**
+     * The fee for a transfer. It comes from a system property, so hosts can have different fees during a rolling
+     * deployment.
+     */
     static final long FEE_CENTS = Long.getLong(LedgerHost.FEE_PROPERTY, 1);
 
     record Booking(String account, long number, long cents) {}

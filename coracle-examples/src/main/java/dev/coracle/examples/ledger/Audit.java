@@ -22,8 +22,8 @@ final class Audit {
     static final long OPENING_CENTS = 100_000;
 
     /**
-     * The expected accounts after each acknowledged command, timer and message has run exactly once. Empty if another
-     * client opened the accounts.
+     * The expected state of each account, assuming that every acknowledged command, timer and message has run exactly
+     * once. Empty if the accounts were opened by another client, because their history is then unknown.
      */
     private final Map<String, Account> expected = new TreeMap<>();
 
@@ -50,8 +50,8 @@ final class Audit {
     }
 
     /**
-     * Checks the accounts, and returns the number of bookings. A booking published after a restore replaces an earlier
-     * one with the same number.
+     * Checks the accounts against the published balance changes (bookings), and returns the number of bookings. After a
+     * restore from a backup, booking numbers can be reused, and only the last booking with each number counts.
      */
     synchronized long check(Map<String, Account> accounts, List<Booking> published) throws IOException {
         Map<String, Long> cents = new HashMap<>();

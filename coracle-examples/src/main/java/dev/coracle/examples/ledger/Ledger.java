@@ -25,8 +25,9 @@ public final class Ledger {
 
     private static final int POLL_MILLIS = 100;
     /**
-     * The number of times that all shards are checked for pending work. Shards are checked one by one, so a single pass
-     * can miss work that moves between them: a message, then its refund, and then the event.
+     * The number of times that all shards are checked for pending work. One round is not enough, because the shards are
+     * checked one by one and work moves between them. For example, a transfer's message can cause a refund, which in
+     * turn publishes an event.
      */
     private static final int QUIET_ROUNDS = 5;
 
@@ -56,19 +57,22 @@ public final class Ledger {
         return accounts.of(name).call(open, Once.key("open")).thenAccept(booking -> audit.onConfirmed(open, booking));
     }
 
-    /** Starts {@code count} payers. This ledger must have opened the accounts first. */
+    /**
+     * Starts {@code count} concurrent clients (payers) that send random requests. Call {@link #open} on this object
+     * first.
+     */
     public Payers serve(int count) {
         return new Payers(accounts, audit, count);
     }
 
-    /** Returns the number of the payers' transfers for each fee amount. */
+    /** Returns how many transfers were charged each fee, as a map from the fee in cents to the number of transfers. */
     public Map<Long, Long> transfersByFee() {
         return audit.transfersByFee();
     }
 
     /**
-     * Sends a hold without a duration, whose handler throws after it has deducted the money. Returns the error that the
-     * caller receives.
+     * Sends a deliberately invalid {@code Hold} command, to show that a failing command is rolled back. The command has
+     * no duration, so its handler throws after it has deducted the money. Returns the error that the caller receives.
      */
     @SuppressWarnings("NullAway") // Simulates a request with a missing field.
     public String sendBrokenHold() throws IOException, InterruptedException, ExecutionException {

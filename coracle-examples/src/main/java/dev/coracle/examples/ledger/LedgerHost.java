@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.function.UnaryOperator;
 
-/** One host of the bank. It runs until its input ends. */
+/** The main class of one host process of the bank demo. The process runs until its standard input is closed. */
 public final class LedgerHost {
     /**
      * The system property that sets the transfer fee in cents. Changing it simulates deploying a release with different
@@ -30,7 +30,10 @@ public final class LedgerHost {
         return dataDirectory.resolveSibling("bookings.txt");
     }
 
-    /** Adds the accounts to a host, with further settings of their shards, and a publisher that appends the bookings to a file. */
+    /**
+     * Configures a host to run the account shards, and to append their balance changes (bookings) to the file
+     * {@code statement}. The {@code settings} function can customize the shards' group type.
+     */
     public static RaftHostBuilder declare(
             RaftHostBuilder host, UnaryOperator<GroupType<?, ?, ?>> settings, Path statement) {
         return host.shards(Account.TYPE.name(), settings.apply(Account.TYPE.groupType()), SHARDS)

@@ -22,8 +22,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A workload that sends transfers and holds until it is stopped. After each request, a payer resends an earlier one,
- * which must return its original response.
+ * A workload of concurrent clients (payers) that send transfers and temporary holds on money until they are stopped.
+ * After each request, a client also resends an earlier request, and checks that the response equals the original one.
  */
 public final class Payers {
     /** The number of completed requests that each payer keeps for resending. */
@@ -73,8 +73,8 @@ public final class Payers {
     }
 
     /**
-     * Sends one random request. The fee account pays too, and is often refused. Transfers to a nonexistent account are
-     * refunded.
+     * Sends one random request. Some requests are meant to fail: a few are paid from the fee account, which often lacks
+     * the money, and a few are transfers to a nonexistent account, which are refunded.
      */
     private Answered pay() {
         ThreadLocalRandom random = ThreadLocalRandom.current();

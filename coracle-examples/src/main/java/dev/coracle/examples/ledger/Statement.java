@@ -13,8 +13,9 @@ import java.util.List;
 /** The file to which all hosts publish their bookings. */
 record Statement(Path file) {
     /**
-     * Appends bookings to the file. Each is written in one call, so that several processes' lines do not interleave. A
-     * leading line break ends any partial line left by a killed process.
+     * Appends bookings to the file, one per line. Each line is written in one call, so that the lines of several
+     * processes do not interleave. Each write starts with a line break, in case a killed process left an incomplete
+     * line.
      */
     void append(List<Event<Booking>> events) throws IOException {
         try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {

@@ -26,7 +26,10 @@ final class HashStore implements StateMachine<Insert, @Nullable Void> {
         return null;
     }
 
-    /** Copies the map, because another thread writes the snapshot while commands are applied. The format is raftify's. */
+    /**
+     * Captures a snapshot in raftify's format. The map is copied, because another thread writes the snapshot while
+     * further commands are applied.
+     */
     @Override
     public PinnedState snapshot() {
         SortedMap<Long, String> copy = new TreeMap<>(map);

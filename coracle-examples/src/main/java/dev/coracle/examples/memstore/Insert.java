@@ -4,9 +4,15 @@ import dev.coracle.Codec;
 import dev.coracle.codec.Bincode;
 import dev.coracle.codec.CodecException;
 
-/** The only command: sets the value at a key. It is raftify's {@code LogEntry::Insert}, so the key is unsigned. */
+/**
+ * The example's only command, which sets the value of a key. It corresponds to {@code LogEntry::Insert} in raftify's
+ * Rust example, so the key is an unsigned number.
+ */
 record Insert(long key, String value) {
-    /** Writes the same bincode as raftify. A cluster without Rust nodes can use {@code Codec.records(Insert.class)}. */
+    /**
+     * A codec that produces the same bytes (in the bincode format) as raftify's Rust example. A cluster without Rust
+     * nodes could simply use {@code Codec.records(Insert.class)}.
+     */
     static final Codec<Insert> CODEC = Codec.of(Insert::encode, Insert::decode);
 
     private byte[] encode() {

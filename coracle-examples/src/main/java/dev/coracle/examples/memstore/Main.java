@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 public final class Main {
     private Main() {}
 
-    /** Takes the member's address, its web port, its data directory, and optionally the address of a member to join. */
+    /**
+     * Runs a member. The arguments are the member's Raft address, its web port, its data directory, and optionally the
+     * address of a member whose cluster it joins.
+     */
     public static void main(String[] arguments) throws StartException, StorageException {
         if (arguments.length < 3 || arguments.length > 4) {
             System.err.println("arguments: RAFT_HOST:PORT WEB_PORT DATA_DIRECTORY [PEER_HOST:PORT]");

@@ -4,7 +4,8 @@ import dev.coracle.server.MemstoreCommand;
 import java.util.function.Consumer;
 
 /**
- * The command {@code memstore}. It is not part of the example.
+ * The former location of the {@code memstore} command, kept for compatibility. This class is not part of the memstore
+ * example.
  *
  * @deprecated use {@link MemstoreCommand}
  */

@@ -3,7 +3,8 @@ package dev.coracle.examples.memstore;
 import java.util.function.Consumer;
 
 /**
- * The command {@code store}. It is not part of the example.
+ * The former location of the {@code store} command, kept for compatibility. This class is not part of the memstore
+ * example.
  *
  * @deprecated use {@link dev.coracle.server.StoreCommand}
  */

@@ -30,12 +30,18 @@ final class WebApi {
         routes.exception(RaftException.class, WebApi::fail);
     }
 
-    /** Answers once a majority has stored the command and it is applied. */
+    /**
+     * Stores a value. The response is sent once a majority of the members has stored the command and it has been
+     * applied.
+     */
     private void put(Context context) {
         whenDone(context, raft.propose(new Insert(u64(context, "key"), context.pathParam("value"))));
     }
 
-    /** The read is linearizable: it sees every write that was acknowledged before, by any member. */
+    /**
+     * Returns the value of a key. The read is linearizable, so it sees every write that any member has acknowledged
+     * before.
+     */
     private void get(Context context) {
         long key = u64(context, "key");
         context.future(() -> raft.read(store -> store.get(key))
@@ -51,9 +57,7 @@ final class WebApi {
         context.future(() -> request.thenRun(() -> context.result("OK")));
     }
 
-    /**
-     * Responds with an error. The failure's certainty tells the client whether the write may still have been applied.
-     */
+    /** Responds with status 409 if the request certainly had no effect, and with 503 if it may have been applied. */
     private static void fail(RaftException failure, Context context) {
         context.status(failure.certainty() == RaftException.Certainty.NOT_DONE ? 409 : 503)
                 .result(failure.certainty() + ": " + failure.getMessage());

@@ -33,10 +33,16 @@ import org.jspecify.annotations.Nullable;
  * is never called reentrantly, from within a method that it has called.
  */
 final class Exchange extends ServerCall<byte[], Response> {
-    /** The number of ticks that a request body may take to arrive, and that a response may go without progress. */
+    /**
+     * The timeout, in ticks of about a second, for receiving a request's body. It is also the timeout for a response
+     * that makes no progress because the client is not reading.
+     */
     private static final int PATIENCE_TICKS = 30;
 
-    /** A stream is not ready while this many bytes are waiting to be written to the socket. */
+    /**
+     * The number of unsent bytes at which {@code isReady()} returns false, so that a streaming call stops producing
+     * responses.
+     */
     private static final int QUEUE_BYTES = 1 << 10;
 
     private final Gateway gateway;
@@ -58,7 +64,9 @@ final class Exchange extends ServerCall<byte[], Response> {
     private int wantedRequests;
     private boolean begun;
 
-    /** Whether the response is complete or the link has closed. Nothing more is sent after that. */
+    /**
+     * Whether the response is complete or the HTTP connection or stream has closed. Nothing more is sent after that.
+     */
     private boolean finished;
 
     private boolean closed;
@@ -171,7 +179,8 @@ final class Exchange extends ServerCall<byte[], Response> {
 
     @Override
     public void sendHeaders(Metadata unused) {
-        // The HTTP headers are sent with the first message, because an earlier error needs a different HTTP status.
+        // Do nothing yet. The HTTP headers are sent with the first message, because the HTTP status depends on whether
+        // the call fails before that.
     }
 
     @Override
@@ -251,7 +260,8 @@ final class Exchange extends ServerCall<byte[], Response> {
     }
 
     private void write(ByteBuf content, boolean last) {
-        // Count one extra byte, so that a stall is detected even for the empty end of a stream.
+        // Count one extra byte, so that even an empty final chunk counts as unsent data and a client that does not read
+        // it times out.
         int size = content.readableBytes() + 1;
         finished = last;
         unsentBytes += size;

@@ -26,7 +26,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Serves plain HTTP requests by translating them into calls of the gRPC methods, under the same limits. */
+/**
+ * Serves etcd's JSON API over plain HTTP, by translating each request into a call of the corresponding gRPC method. The
+ * server's limits on gRPC calls apply to these requests too.
+ */
 public final class Gateway {
     /** The HTTP header that corresponds to the gRPC metadata key {@code hasleader} in etcd's gateway. */
     private static final AsciiString HAS_LEADER = AsciiString.of("grpc-metadata-hasleader");
@@ -133,9 +136,10 @@ public final class Gateway {
     private void call(Exchange exchange, Route route, Function<AsciiString, @Nullable CharSequence> headers) {
         Methods.Method method = methods.find(route.method());
         CharSequence length = headers.apply(HttpHeaderNames.CONTENT_LENGTH);
-        // Refuse requests from browsers, which send an Origin with every POST. This port serves no pages, so even a
-        // matching origin is another site that has pointed its DNS name here. The content type cannot be used for this
-        // check, because curl also sends a form's type.
+        // Refuse requests from browsers to prevent cross-site request forgery. Browsers send an Origin header with
+        // every POST. Even a matching origin is refused: this port serves no web pages, so such a request can only come
+        // from DNS rebinding. Checking the content type instead would also refuse curl, which sends the same type as an
+        // HTML form.
         if (headers.apply(HttpHeaderNames.ORIGIN) != null || headers.apply(FETCH_SITE) != null) {
             exchange.close(Status.PERMISSION_DENIED.withDescription(
                     "a page in a browser must not use etcd's API; send neither Origin nor Sec-Fetch-Site"));

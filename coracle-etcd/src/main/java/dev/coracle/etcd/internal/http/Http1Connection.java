@@ -38,20 +38,20 @@ final class Http1Connection extends ChannelDuplexHandler {
     private static final Logger LOG = LoggerFactory.getLogger(Http1Connection.class);
 
     /**
-     * The number of ticks within which the next request's headers must arrive. It exceeds the minute between two
-     * metrics scrapes.
+     * The time, in ticks of about a second, after which an idle connection is closed. It is longer than a minute, so
+     * that a connection stays open between two metrics scrapes.
      */
     private static final int IDLE_TICKS = 75;
 
     /**
-     * The number of ticks for which the rest of a refused request is read and discarded. Closing earlier could reset
-     * the connection before the client receives the error.
+     * The time, in ticks of about a second, for which the rest of a refused request is read and discarded. Closing the
+     * connection earlier could reset it before the client has received the error.
      */
     private static final int LINGER_TICKS = 5;
 
     /**
-     * The number of ticks that a pipelined request may wait. Reading is paused meanwhile, so a client's disconnect
-     * would go unnoticed.
+     * The maximum time, in ticks of about a second, that a pipelined request may wait for the previous response. The
+     * limit is needed because reading is paused during the wait, so the server would not notice a client's disconnect.
      */
     private static final int PIPELINE_TICKS = 30;
 
@@ -192,8 +192,8 @@ final class Http1Connection extends ChannelDuplexHandler {
     }
 
     /**
-     * Discards writes from later handlers. Only gRPC writes from there, when it has set up TLS and gives up waiting for
-     * HTTP/2.
+     * Discards writes from the handlers that follow this one in the pipeline. The only such writes come from gRPC, when
+     * it gives up waiting for HTTP/2 on a TLS connection, and they must not reach an HTTP/1.1 client.
      */
     @Override
     public void write(ChannelHandlerContext context, Object command, ChannelPromise promise) {

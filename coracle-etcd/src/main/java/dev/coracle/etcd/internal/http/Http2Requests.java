@@ -22,13 +22,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Intercepts the non-gRPC requests on an HTTP/2 connection. With TLS, curl and Prometheus offer both HTTP versions, as
- * some gRPC clients do, so all of them get HTTP/2. Confined to the connection's event loop.
+ * Intercepts the plain HTTP (non-gRPC) requests on an HTTP/2 connection, and passes them to the JSON gateway. Such
+ * requests occur because curl and Prometheus offer HTTP/2 during the TLS handshake, where they cannot be told apart
+ * from gRPC clients. Confined to the connection's event loop.
  */
 final class Http2Requests extends Http2FrameListenerDecorator {
     /**
-     * The maximum number of open streams. It is needed because refused requests do not count as calls, and their
-     * clients may never read the error.
+     * The maximum number of open HTTP/2 streams per connection. The limit on calls is not sufficient, because a refused
+     * request does not count as a call, and its stream stays open if the client never reads the error.
      */
     private static final int MAX_STREAMS = 1024;
 
@@ -170,8 +171,8 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         }
 
         /**
-         * Ends the exchange, and tells a client that is still sending to stop after a delay. An immediate reset would
-         * make curl drop the response.
+         * Ends the request's processing. If the client is still sending, its HTTP/2 stream is reset after a delay,
+         * because an immediate reset would make curl discard the response.
          */
         private void linger() {
             exchange.onClosed();

@@ -6,7 +6,8 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpResponseStatus;
 
 /**
- * Sends one response over HTTP/1.1 or HTTP/2. However the response ends, the link then calls {@link Exchange#onClosed}.
+ * Sends one response over HTTP/1.1 or HTTP/2. An implementation calls {@link Exchange#onClosed} when the response has
+ * ended, whether it succeeded or failed.
  */
 interface Link {
     /** Sends {@code 100 Continue} to a client that is waiting to send its body. */
@@ -18,7 +19,10 @@ interface Link {
     /** Sends part of the body, and releases its buffer. In a streamed HTTP/1.1 response, each part is one chunk. */
     ChannelFuture send(ByteBuf content, boolean last);
 
-    /** Returns a progress counter, which stays constant while the client reads nothing and nothing more is sent. */
+    /**
+     * Returns a counter that changes whenever response data is sent or the client reads some. It is used to detect a
+     * client that has stopped reading.
+     */
     long progress();
 
     /** Ends the exchange immediately, and discards its queued data. */

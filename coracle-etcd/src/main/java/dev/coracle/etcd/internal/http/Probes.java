@@ -14,8 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the health probes and metrics in etcd's format. A full store does not fail any probe: it still serves reads,
- * renewals and deletions, and all members become full at the same time.
+ * Serves the health probes and metrics in etcd's format. The probes still pass when the store has reached its size
+ * limit. A full store continues to serve reads, lease renewals and deletions, and a failing probe would take all
+ * members out of service at once.
  */
 public final class Probes {
     private static final String TEXT = "text/plain; charset=utf-8";

@@ -9,9 +9,15 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the body of a request, and then yields its messages. Only a stream may have several. */
+/**
+ * Collects the JSON body of an HTTP request, and then returns the request messages that it contains. The body may
+ * contain several messages only if the request is for a streaming method.
+ */
 final class RequestBody {
-    /** The maximum size of a body: the largest message in Base64, plus the surrounding JSON. */
+    /**
+     * The maximum size of a request body, in bytes. It allows for the largest gRPC message in Base64, plus the
+     * surrounding JSON.
+     */
     static final int MAX_BYTES = Limits.MAX_MESSAGE_BYTES / 2 * 3;
 
     private static final byte[] NONE = {};
@@ -21,7 +27,10 @@ final class RequestBody {
     private byte[] bytes = NONE;
     private int length;
 
-    /** Null until the first message is taken, and after the last one. */
+    /**
+     * The parser for the body's remaining messages. Null before the first message has been read, and again after the
+     * last one.
+     */
     private @Nullable JsonRequests messages;
 
     private boolean exhausted;

@@ -153,7 +153,8 @@ public final class JsonRequests {
     }
 
     /**
-     * Skips a JSON value, with a limit on its depth. Older Gson versions skip any depth, and use memory for each level.
+     * Skips a JSON value, and fails if it is nested too deeply. Gson's own {@code skipValue} is not used, because older
+     * versions accept any depth and allocate memory for each level.
      */
     private static void skip(JsonReader in, int depth) throws IOException {
         checkDepth(depth);
@@ -189,8 +190,8 @@ public final class JsonRequests {
 
     private static StatusRuntimeException malformed(String rule) {
         String cut = rule.length() > MAX_ERROR_CHARS ? rule.substring(0, MAX_ERROR_CHARS) + "..." : rule;
-        // The reader mapped each byte to one character, so decode them as UTF-8. Only a JSON escape produces a
-        // character above 0xff.
+        // The input was read as one character per byte, so decode it as UTF-8 for display. Leave it as it is if it has
+        // a character above 0xff, which can only come from a JSON escape.
         String shown = cut.chars().allMatch(c -> c <= 0xff)
                 ? new String(cut.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8)
                 : cut;
@@ -200,8 +201,9 @@ public final class JsonRequests {
     }
 
     /**
-     * A reader that ends each read after a closing brace, so that Gson consumes nothing of the next object. It need not
-     * decode UTF-8, because all relevant names and values are ASCII.
+     * Supplies the request body to Gson. Each read stops after a closing brace, so that Gson does not buffer the start
+     * of the next JSON object. Bytes are passed as characters without UTF-8 decoding, because all relevant names and
+     * values are ASCII.
      */
     private final class Source extends Reader {
         @Override

@@ -13,8 +13,8 @@ import java.io.UncheckedIOException;
 import java.io.Writer;
 
 /**
- * A response in JSON. It is translated twice, once to measure and once to write, so that it uses no memory until memory
- * has been reserved for it.
+ * A response that is translated from protobuf to JSON. The translation runs twice, first to compute the size and then
+ * to write the output, so that the JSON takes no memory before memory has been reserved for it.
  */
 public final class JsonResponse implements Response {
     private static final int BUFFER_CHARS = 512;

@@ -166,7 +166,8 @@ public final class Messages {
             response().with(2, "enabled", BOOL).with(3, "authRevision", UINT64);
 
     static {
-        // Add these fields last, because transactions are recursive.
+        // Add these fields last, because the schemas are recursive: a transaction contains operations, and an operation
+        // may be a transaction.
         OPERATION.with(4, "request_txn", TXN);
         RESULT.with(4, "response_txn", TXN_RESPONSE);
     }

@@ -131,7 +131,10 @@ final class Translator extends OutputStream {
         out.beginObject();
     }
 
-    /** Ends the innermost message. The caller ends the outermost one, whose length is not part of the bytes. */
+    /**
+     * Ends the JSON object of the innermost open message. The user of this class must call this method once for the
+     * outermost message, because protobuf does not encode that message's length.
+     */
     void endMessage() throws IOException {
         maybeEndList(levels.removeLast());
         out.endObject();

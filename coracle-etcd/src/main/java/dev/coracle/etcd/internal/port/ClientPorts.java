@@ -46,12 +46,16 @@ public final class ClientPorts {
     private static final long CLOSE_MILLIS = 1_000;
 
     /**
-     * The number of bytes read from one connection before other connections are served. That many bytes can start 200
-     * calls or cancel 600, and another client's lease renewal waits for two or three such reads.
+     * The maximum number of bytes that are read from one connection before other connections are served. It is small
+     * because even this much can start 200 calls or cancel 600, and another client's lease renewal may have to wait for
+     * two or three such reads.
      */
     private static final int MAX_READ_BYTES = 8 << 10;
 
-    /** The interval after which idle connections are pinged, so that dead clients release their slots. */
+    /**
+     * The interval after which an idle connection is pinged, so that the calls of dead clients end and stop counting
+     * toward the server's limits.
+     */
     private static final long PING_SECONDS = 60;
 
     /**
@@ -108,7 +112,8 @@ public final class ClientPorts {
                 .directExecutor()
                 .fallbackHandlerRegistry(methods)
                 .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)
-                // Allow twice the server's limits, so that a client gets a refusal instead of queuing its calls.
+                // Set the HTTP/2 limit to twice the server's own limits. A client that exceeds those limits then gets
+                // an error, instead of silently queuing its calls.
                 .maxConcurrentCallsPerConnection(2 * (limits.calls() + limits.streams()))
                 .flowControlWindow(WINDOW_BYTES)
                 .handshakeTimeout(Protocols.HANDSHAKE_SECONDS, TimeUnit.SECONDS)
@@ -148,7 +153,10 @@ public final class ClientPorts {
         }
     }
 
-    /** A listening socket that counts its connections, and adds a {@code TlsGuard} to encrypted ones. */
+    /**
+     * A listening socket that enforces the limit on connections. On a TLS port, it also adds a {@code TlsGuard} handler
+     * to each connection, which reports TLS failures and closes connections that are no longer trusted.
+     */
     private final class Acceptor extends NioServerSocketChannel {
         private final Protocols protocols;
         private final boolean encrypted;

@@ -41,8 +41,8 @@ public final class ClientUrls {
     }
 
     /**
-     * Returns the host and port of a URL that {@link #parse} has accepted. {@link URI#getHost} returns null for some
-     * such URLs.
+     * Returns the host and port of a URL that {@link #parse} has accepted. Use this method instead of
+     * {@link URI#getHost}, which returns null for some valid host names, such as those with underscores.
      */
     public static HostPort address(URI url) {
         return HostPort.ofUrl(url).orElseThrow();

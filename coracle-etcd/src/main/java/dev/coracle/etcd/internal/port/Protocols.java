@@ -74,7 +74,7 @@ final class Protocols {
      * Enables TCP keepalive. The options are looked up by name, because some operating systems lack them, and some Java
      * runtimes lack their module.
      */
-    @SuppressWarnings("unchecked") // Both are integers.
+    @SuppressWarnings("unchecked") // Both options have Integer values.
     private static void keepAlive(ChannelConfig config) {
         config.setOption(ChannelOption.SO_KEEPALIVE, true);
         for (ChannelOption<?> option : config.getOptions().keySet()) {
@@ -86,8 +86,8 @@ final class Protocols {
     }
 
     /**
-     * Detects the protocol from the client's first bytes. It delays gRPC until then, because gRPC would send HTTP/2
-     * frames to every client.
+     * Detects HTTP/2 or HTTP/1.1 from the client's first bytes. It removes gRPC's handler until the protocol is known,
+     * because gRPC would immediately send HTTP/2 frames even to an HTTP/1.1 client.
      */
     private final class ByFirstBytes extends ByteToMessageDecoder {
         private @Nullable ChannelHandler grpc;

@@ -26,8 +26,8 @@ public final class Advertiser {
     }
 
     /**
-     * Publishes the URLs unless the replicated state already has them. This is repeated because a member that does not
-     * know this member yet may remove them.
+     * Writes this member's client URLs to the replicated state, unless the state already has them. Called periodically,
+     * because another member may delete the URLs if it does not know yet that this member has joined.
      */
     public void tick() {
         long id = backend.raft().id();

@@ -7,8 +7,8 @@ import dev.coracle.etcd.internal.wire.Responses;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Implements etcd's {@code Auth} service as an etcd without authentication does, so that clients configured with a
- * password still work.
+ * Implements etcd's {@code Auth} service with the responses of an etcd server that has authentication disabled. Clients
+ * that are configured with a password can therefore still connect.
  */
 public final class AuthService {
     private static final String NAME = "etcdserverpb.Auth/";

@@ -72,13 +72,12 @@ public final class ClusterService {
     }
 
     /**
-     * Lists or disarms alarms. The only alarm is {@code NOSPACE}, which is active exactly while the store refuses to
-     * grow, so disarming does nothing.
+     * Lists or disarms alarms. The only alarm is {@code NOSPACE}. It is active for as long as the store refuses to
+     * grow, so disarming it has no effect.
      *
-     * <p>A full store still serves reads, renewals and deletions, and all members become full together, so a probe must
-     * not take them out of service. {@code etcdctl endpoint health} reads the key {@code health} and then fails on any
-     * alarm, so no alarm is reported after that read. For the same reason, the status response does not list the alarm
-     * as an error.
+     * <p>The alarm is hidden from health checks, because a full store still serves reads, renewals and deletions, and
+     * all members would be taken out of service at once. {@code etcdctl endpoint health} reads the key {@code health}
+     * and then fails on any alarm, so no alarm is reported to a connection that has just read that key.
      */
     private CompletableFuture<Response> alarms(long action, Call call) {
         if (action != LIST_ALARMS && action != DISARM) {

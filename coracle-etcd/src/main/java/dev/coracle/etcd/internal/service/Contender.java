@@ -24,12 +24,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call that waits in the queue of a lock or an election. Its key is {@code name/<lease in hex>}, so calls with the
- * same lease share one queue position. If the call is canceled or fails while it waits, the key is removed.
+ * A call that waits to acquire a lock or to win an election. The call joins the queue by writing the key
+ * {@code name/<lease in hex>}, so calls with the same lease share one queue position. If the call is canceled or fails
+ * while it waits, the key is deleted.
  *
- * <p>A removal can be delayed, for example by a network partition. By then the client may have retried on another
- * member, and hold the lock. So unlike in etcd, a call that finds an existing key rewrites it, and a removal deletes
- * only the version that its own call wrote.
+ * <p>That deletion can be delayed, for example by a network partition, until the client has retried on another member
+ * and holds the lock. To keep the lock safe, a call rewrites its key if the key already exists (unlike in etcd), and a
+ * deletion applies only to the key version that its own call wrote.
  */
 final class Contender {
     /** The TTL of the lease that etcd grants to a caller without one. That lease is never renewed. */
@@ -38,9 +39,9 @@ final class Contender {
     private static final Logger LOG = LoggerFactory.getLogger(Contender.class);
 
     /**
-     * The result of reaching the head of a queue.
+     * The result of acquiring a lock or winning an election.
      *
-     * @param revision a revision at which the key was first in the queue
+     * @param revision a revision at which the caller's key was first in the queue
      */
     record Won(Parsers.LeaderKey place, long revision) {}
 
@@ -66,7 +67,10 @@ final class Contender {
      */
     private final List<Runnable> waits = new ArrayList<>(2);
 
-    /** Creates a contender. If {@code setsValue} is true, an existing key is updated with the request's value. */
+    /**
+     * Creates a call that waits for a lock or an election. If {@code setsValue} is true and the call's queue key
+     * already exists, the key's value is replaced with the request's value.
+     */
     Contender(
             Backend backend,
             Winners winners,
@@ -139,8 +143,9 @@ final class Contender {
     }
 
     /**
-     * Returns the operation that takes over an existing key. If a call has already won with the key, no removal is
-     * pending, so the key is written only to change its value.
+     * Returns the operation to run if this call's queue key already exists. It normally rewrites the key, so that a
+     * delayed deletion by an abandoned earlier call no longer matches. If an earlier call has already acquired the lock
+     * with this key, no deletion is pending, and the key is written only if its value must change.
      */
     private Op takeOver(Op.Put put) {
         Op.Put again = setsValue ? put : new Op.Put(put.key(), ByteString.EMPTY, 0, 0, true, true, false);
@@ -154,11 +159,12 @@ final class Contender {
     }
 
     /**
-     * Checks this call's queue position, and then wins, fails, or waits for a change of its own key or its
-     * predecessor's. A handover therefore wakes only one waiter.
+     * Checks this call's position in the queue. The call succeeds if its key is first, and fails if its key is gone.
+     * Otherwise it waits for a change of its own key or of the key directly ahead, so that releasing a lock wakes only
+     * one waiter.
      *
-     * @param fresh whether the key was just written; if this member has applied that write, its state is known to be
-     *     recent
+     * @param fresh whether the key was just written, in which case the local state is known to be recent once it
+     *     includes that write
      */
     private void look(Enqueued own, boolean fresh) {
         endWaits();
@@ -187,7 +193,8 @@ final class Contender {
 
     private void waitFor(Enqueued own, StoreState seen, List<Span> spans) {
         Runnable wake = () -> {
-            // Both waits may end in the same revision. Ignore the second wake-up if the first did not start a new wait.
+            // The call's own key and its predecessor's key may change in the same revision, which causes two wake-ups.
+            // Ignore the second one if the call is no longer waiting.
             if (!waits.isEmpty()) {
                 look(own, false);
             }
@@ -213,7 +220,10 @@ final class Contender {
         return entry != null && entry.createRevision() == place.createRevision();
     }
 
-    /** Completes the call for a key that has no predecessor: it wins if the key still exists, and fails otherwise. */
+    /**
+     * Completes this call when no other key is ahead of its key in the queue. The call acquires the lock or leadership
+     * if its key still exists, and fails otherwise.
+     */
     private void decide(Parsers.LeaderKey place, StoreState state) {
         if (!hasKey(state, place)) {
             won.completeExceptionally(Errors.SESSION_EXPIRED.asRuntimeException());
@@ -223,7 +233,10 @@ final class Contender {
         }
     }
 
-    /** Returns the transaction that removes an abandoned call's key, unless a later call has taken the key over. */
+    /**
+     * Returns the transaction that deletes an abandoned call's key from the queue. The transaction does nothing if a
+     * later call with the same lease has rewritten the key.
+     */
     private Op.Txn removal(Enqueued enqueued) {
         Parsers.LeaderKey place = enqueued.place();
         Span own = Span.of(place.key());
@@ -240,8 +253,8 @@ final class Contender {
     }
 
     /**
-     * Retries the removal of a key until it is confirmed. Retries matter because calls are mostly abandoned while the
-     * cluster cannot write.
+     * Deletes an abandoned call's key from the queue, and retries until the deletion succeeds. Retries are important
+     * because clients mostly abandon calls at times when the cluster cannot process writes.
      */
     private void withdraw(Enqueued own) {
         CompletableFuture<Reply> removed =

@@ -12,8 +12,9 @@ import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Implements gRPC's health service. As in etcd, only the empty service name is known, and it reports SERVING while the
- * port is open. A member without a leader still serves serializable reads, and restarting it would not help.
+ * Implements gRPC's health service. As in etcd, only the empty service name is known. The status is SERVING whenever
+ * the port is open, even without a leader, because the member then still serves serializable reads and a restart would
+ * not help.
  */
 public final class HealthService {
     private static final String NAME = "grpc.health.v1.Health/";

@@ -24,8 +24,8 @@ final class KeepAliveStream implements StreamHandler {
     private static final int MAX_UNANSWERED = 128;
 
     /**
-     * While the server has this many renewals in progress, each stream may have only one. The store itself does not
-     * limit renewals.
+     * The number of lease renewals in progress, across all streams, at which each stream is limited to one renewal at a
+     * time. This limit is needed because the store itself does not limit renewals.
      */
     private static final int MAX_UNDER_WAY = 4096;
 

@@ -83,8 +83,8 @@ public final class KvService {
     }
 
     /**
-     * Checks whether an operation may return many entries. Sessions cache their results, and large results would evict
-     * other clients' sessions.
+     * Checks whether an operation may return many entries. Such an operation should not run in a client session,
+     * because sessions cache their results, and large results would evict other clients' sessions.
      */
     private static boolean mayReturnMany(Op op) {
         if (op instanceof Op.Txn txn) {
@@ -98,8 +98,8 @@ public final class KvService {
     }
 
     /**
-     * Checks whether a read is short enough not to queue behind long reads. An example is a client-side mutex reading
-     * its lock's queue.
+     * Checks whether a read covers so few keys that it should run immediately, instead of waiting in the queue for long
+     * reads. An example is a client-side mutex that reads the waiters of its lock.
      */
     private static boolean isShort(Op.Txn txn, StoreState state) {
         return txn.conditions().isEmpty()

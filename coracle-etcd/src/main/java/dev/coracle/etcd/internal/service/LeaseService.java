@@ -44,7 +44,8 @@ public final class LeaseService {
     }
 
     private CompletableFuture<Response> grant(Parsers.Grant request, Call call) {
-        // The conversion saturates, so the store refuses every TTL that is too large.
+        // toMillis() returns Long.MAX_VALUE instead of overflowing, so the store reliably refuses a TTL that is too
+        // large.
         long ttlMillis = TimeUnit.SECONDS.toMillis(Math.max(MIN_TTL_SECONDS, request.ttlSeconds()));
         return backend.once(new Request.Grant(request.id(), ttlMillis)).thenApply(reply -> {
             Reply.OfLease granted = (Reply.OfLease) reply;
@@ -70,7 +71,10 @@ public final class LeaseService {
                 .exceptionally(ifUnknown(backend, request.id(), UNKNOWN_LEASE_TTL));
     }
 
-    /** Turns the refusal of an unknown lease into a response with a TTL, and passes other failures on. */
+    /**
+     * Returns an exception handler that converts a "lease not found" failure into a normal response with the given TTL,
+     * and rethrows all other failures.
+     */
     static Function<Throwable, Response> ifUnknown(Backend backend, long id, long ttlSeconds) {
         return failure -> {
             if (!StoreFailures.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {

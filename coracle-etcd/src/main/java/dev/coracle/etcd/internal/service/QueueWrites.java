@@ -12,16 +12,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the concurrent writes with which waiters join and leave lock and election queues. Many waiters arriving or
- * leaving together would otherwise exhaust the member's limit on pending requests. The queues are served round-robin,
- * so a contended lock does not delay the others. Thread-safe.
+ * Limits the number of concurrent writes that add waiters to, or remove them from, the queues of locks and elections.
+ * Without this limit, many waiters that arrive or leave together would exhaust the member's limit on pending requests.
+ * Writes for different locks are started round-robin, so that a contended lock does not delay the others. Thread-safe.
  */
 final class QueueWrites {
     private static final int MAX_UNDER_WAY = 256;
 
     /**
-     * The futures that start the waiting writes, by queue name; no deque is empty. There is at most one per call, and
-     * one per key of an abandoned call. This field and {@link #underWay} are guarded by this.
+     * The writes that have not started yet, by lock or election name. Completing a future starts its write. A name is
+     * removed when its deque becomes empty. This field and {@link #underWay} are guarded by this.
      */
     private final Map<ByteString, Deque<CompletableFuture<Boolean>>> waiting = new LinkedHashMap<>();
 

@@ -61,7 +61,8 @@ final class RangeStream implements StreamHandler {
         } else if (!get.created().equals(Op.Get.Bounds.NONE) || !get.modified().equals(Op.Get.Bounds.NONE)) {
             call.close(Status.UNIMPLEMENTED.withDescription("RangeStream does not support revision filters"));
         } else if (!byKey) {
-            // Send the range as a single chunk, because only key order can be continued across chunks.
+            // The request asks for an order other than by key. Send the whole range as one chunk, because a later chunk
+            // can only continue from the last key.
             call.whenDone(
                     wholeRange.apply(request),
                     response -> call.close(
@@ -73,7 +74,8 @@ final class RangeStream implements StreamHandler {
             call.whenDone(request.serializable() ? backend.startedState() : backend.latestState(), state -> {
                 headerRevision = state.revision();
                 rest = get.revision() > 0 ? get : get.atRevision(headerRevision);
-                // Read the first chunk from this state, since a short history may discard its revision a moment later.
+                // Read the first chunk from this same state. If the store keeps little history, a later state may no
+                // longer contain the requested revision.
                 maybeSendChunk(state);
             });
         }

@@ -3,8 +3,8 @@ package dev.coracle.etcd.internal.service;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * A lossy cache of the create revisions of keys that recently won a lock or an election through this member.
- * Thread-safe.
+ * Remembers which queue keys recently acquired a lock or won an election through this member. Keys are identified by
+ * their create revision. The cache has a fixed size, so it may forget a key. Thread-safe.
  */
 final class Winners {
     private final AtomicLongArray revisions = new AtomicLongArray(1024);

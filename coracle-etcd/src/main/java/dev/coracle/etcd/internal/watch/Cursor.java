@@ -14,22 +14,25 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch's position in the event history: a key range and the next revision to read. A cursor has no queue. It reads
- * the history when its stream can send, and waits when it reaches the end. Confined to one event loop, except for the
- * wake-up.
+ * A watch's position in the store's event history, which consists of a key range and the next revision to read. Events
+ * are not queued per watch. Instead, the cursor reads the history when its stream can send, and waits for new events
+ * when it reaches the end. Confined to one event loop, except that the wait is ended by another thread.
  */
 public final class Cursor {
-    /** A page ends with the revision that exceeds this size limit or the following limit on visits. */
+    /**
+     * The size of events, in bytes, after which one read of the history stops. The read still completes the current
+     * revision. {@code PAGE_VISITS} likewise limits how much of the history one read examines.
+     */
     private static final long PAGE_BYTES = 256 << 10;
 
     private static final int PAGE_VISITS = 4096;
 
     /**
-     * The next portion of the history for a cursor to deliver.
+     * The result of one read of the event history.
      *
-     * @param revisions the history's own event lists for the revisions that affect the key range, including their
-     *     events outside the range
-     * @param next the revision after the page
+     * @param revisions the events of each revision that affects the key range; the lists are not copied or filtered, so
+     *     they may include events outside the range
+     * @param next the first revision that this read did not cover
      */
     public record Page(List<List<Event>> revisions, RevisionHistory history, long next) {}
 
@@ -45,8 +48,8 @@ public final class Cursor {
     private @Nullable Runnable wait;
 
     /**
-     * The revision up to which the last wait saw no event, or -1 if that wait has not ended. Written by the thread that
-     * applies entries.
+     * The revision up to which the key range had no events during the last wait, so that the cursor can skip ahead. The
+     * value is -1 while the wait is in progress. Written by the thread that applies log entries.
      */
     private volatile long quietRevision = -1;
 
@@ -70,8 +73,8 @@ public final class Cursor {
     }
 
     /**
-     * Checks whether this cursor has read all its events up to a state. The state must have been taken from the feed
-     * before this call.
+     * Checks whether this cursor has read all events in its key range up to the given state's revision. The state must
+     * have been obtained from the change feed before this call.
      */
     boolean hasReached(StoreState state) {
         return isWaiting() || position() > state.revision();

@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
  * client costs no memory and delays no other client. The watches continue after the client's half-close.
  */
 public final class WatchStream implements StreamHandler {
-    /** How many pages are read before the event loop turns to other work. */
+    /**
+     * The maximum number of event batches (pages) that a stream reads from the history before it lets the event loop do
+     * other work.
+     */
     private static final int PAGES_PER_PASS = 64;
 
     private record Notice(long revision, Body body) {}
@@ -42,8 +45,8 @@ public final class WatchStream implements StreamHandler {
     private final Set<Watcher> due = new LinkedHashSet<>();
 
     /**
-     * The queued responses that carry no events. They belong to one watch, one request or one round of progress
-     * notifications, and nothing is added until they are sent.
+     * The queued responses that carry no events, such as confirmations and progress notifications. The queue stays
+     * short, because the stream handles no further watch or request until the queue is empty.
      */
     private final Deque<Notice> outbox = new ArrayDeque<>();
 
@@ -54,8 +57,8 @@ public final class WatchStream implements StreamHandler {
     private boolean progressRequested;
 
     /**
-     * Whether the first due watch has sent only some fragments of a response. Clients reassemble fragments only if no
-     * other response comes between them.
+     * Whether the first watch in {@code due} is in the middle of sending a response in fragments. If so, no other
+     * response may be sent, because clients can reassemble only consecutive fragments.
      */
     private boolean fragmenting;
 
@@ -85,7 +88,8 @@ public final class WatchStream implements StreamHandler {
     @Override
     public void onTick() {
         if (fragmenting) {
-            // End a stalled stream, because the unsent fragments keep their revision in memory even after a compaction.
+            // End the stream if the client has stopped reading. The unsent fragments keep their revision's events in
+            // memory, even after a compaction.
             call.resetIfStalled();
         }
     }
@@ -110,8 +114,8 @@ public final class WatchStream implements StreamHandler {
     }
 
     /**
-     * Sends pending events for the due watches. One pass uses a single state, so that a progress notification never
-     * reports an older revision than an event already sent.
+     * Sends the pending events of the watches that may have new events. All watches read from the same store state, so
+     * that a progress notification never reports an older revision than an event that was already sent.
      */
     private void pass() {
         passScheduled = false;
@@ -236,8 +240,8 @@ public final class WatchStream implements StreamHandler {
 
     private void maybeReportProgress(StoreState state) {
         if (watchers.values().stream().anyMatch(watcher -> watcher.startsAfter(state.revision() + 1))) {
-            // As in etcd, drop the progress request. Otherwise the client would resume that watch from before its start
-            // revision.
+            // A watch starts at a future revision, so drop the progress request, as etcd does. A response would make
+            // the client resume that watch from before its start revision.
             progressRequested = false;
         } else if (watchers.values().stream().allMatch(watcher -> watcher.cursor.hasReached(state))) {
             progressRequested = false;

@@ -25,12 +25,12 @@ final class Watcher {
     record End(Body response) implements Next {}
 
     /**
-     * The events of one response, possibly none.
+     * The events of one watch response, possibly none.
      *
-     * @param rest the events left for later fragments. This is a view of the history's list, so that streams share its
-     *     memory.
-     * @param oldest the first revision of the history, whose events have no previous entries
-     * @param next the revision at which the cursor continues
+     * @param rest the events that are left for later fragments of the response; this is a view of the history's list,
+     *     not a copy
+     * @param oldest the oldest revision in the history; the previous values of its events are no longer available
+     * @param next the revision at which the watch continues
      */
     record Batch(List<Event> events, List<Event> rest, long oldest, long next) implements Next {
         boolean isContinued() {
@@ -43,7 +43,10 @@ final class Watcher {
     private final WatchRequest.Create options;
     private boolean sentEvents;
 
-    /** The last fragment sent, without its events, or null if no further fragments are due. */
+    /**
+     * The position of a response that is being sent in fragments, with the events that remain to be sent. Null if no
+     * such response is in progress.
+     */
     private @Nullable Batch unfinished;
 
     Watcher(long id, WatchRequest.Create options, Cursor cursor) {
@@ -53,8 +56,8 @@ final class Watcher {
     }
 
     /**
-     * Returns how many slots of the watch limit a watch on this key range uses. Long keys use several, so that the
-     * limit also bounds memory.
+     * Returns how many watches a watch on this key range counts as, for the server's limit on watches. A watch with
+     * long keys counts as several, so that the limit also bounds memory.
      */
     static int weightOf(Span span) {
         return 1 + (span.key().size() + span.end().size()) / KEY_BYTES_PER_WATCH;
@@ -65,16 +68,18 @@ final class Watcher {
     }
 
     /**
-     * Returns the next output up to the given state, without advancing. The watch retains nothing, so a stream that
-     * lacks memory for the batch can drop it.
+     * Returns the watch's next batch of events up to the given state, or its final response. This method does not
+     * advance the watch, so the caller may discard the result and call again later, for example if it lacks the memory
+     * to send it.
      */
     Next peek(StoreState state, long maxBytes) {
         if (unfinished != null) {
             return collect(List.of(unfinished.rest), unfinished.oldest, unfinished.next, maxBytes);
         }
         Cursor.Page page = cursor.read(state);
-        // Report a revision that will last, because clients resume from it, and a full history discards its oldest
-        // revision at the next write.
+        // If the watch's revision has been compacted, report a revision that will stay in the history for a while,
+        // because the client resumes from it. The oldest revision is not suitable, since a full history discards it at
+        // the next write.
         return page == null
                 ? new End(Responses.watchCanceled(
                         id, state.history().firstLasting(state.limits().historyBytes())))
@@ -82,8 +87,8 @@ final class Watcher {
     }
 
     /**
-     * Collects the events of one response. Only a page's last revision is ever split, because the page is smaller than
-     * a fragment without it.
+     * Collects the events for one response. If they do not fit into one fragment, the split always falls within the
+     * last revision, because the earlier revisions together are smaller than a fragment.
      */
     private Next collect(List<List<Event>> revisions, long oldest, long next, long maxBytes) {
         List<Event> events = new ArrayList<>();
@@ -123,8 +128,9 @@ final class Watcher {
     }
 
     /**
-     * Starts a new progress notification interval, and returns whether a notification for the given state is due for
-     * the previous interval.
+     * Ends the current progress notification interval and starts the next. Returns true if a progress notification
+     * should be sent, which requires that the watch asked for them, sent no events during the interval, and is up to
+     * date with the given state.
      */
     boolean endPeriod(StoreState state) {
         boolean idle = !sentEvents;

@@ -84,8 +84,9 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
     }
 
     /**
-     * Returns the error for a transaction with a missing operation. Other validation errors take precedence, such as
-     * nesting so deep that the operations were not parsed.
+     * Returns the error for a transaction in which an operation is missing. If the transaction is also invalid for
+     * another reason, that error is returned instead. For example, operations that are nested too deeply are not
+     * parsed, and only appear to be missing.
      */
     private static StoreException refusalOfMissingOperation(Op.Txn txn) {
         try {

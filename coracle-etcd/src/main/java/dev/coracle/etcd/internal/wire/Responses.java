@@ -148,8 +148,9 @@ public final class Responses {
     }
 
     /**
-     * Returns the response that cancels a watch. A {@code compactedRevision} of 0 means that the client asked for it;
-     * any other value means that the watch fell behind that revision.
+     * Returns the response that tells a client that its watch has been canceled. {@code compactedRevision} is 0 if the
+     * client asked for the cancellation. Otherwise the watch was canceled because the history before that revision has
+     * been compacted.
      */
     public static Body watchCanceled(long id, long compactedRevision) {
         return out -> {
@@ -160,9 +161,9 @@ public final class Responses {
     }
 
     /**
-     * Returns the response that cancels a watch because a revision is too large for one response. It also reports a
-     * compaction, because the Go client shows no error otherwise, and the remedy is the same: read the keys again, and
-     * watch from there.
+     * Returns the response that cancels a watch because one revision's events are too large for a response. The
+     * response claims that the revision was compacted, because etcd's Go client reports no error otherwise. That also
+     * leads the client to the right remedy: read the keys again, and start a new watch from there.
      */
     public static Body watchOverflowed(long id, long revision, long maxBytes) {
         return out -> {

@@ -36,7 +36,7 @@ public final class Addresses {
             return false;
         }
         try {
-            // In brackets it is parsed and not looked up.
+            // With brackets, getByName() only parses the text as an IPv6 address, and never queries DNS.
             InetAddress.getByName("[" + text + "]");
             return true;
         } catch (UnknownHostException e) {

@@ -25,8 +25,9 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;
 
 /**
- * The member options that {@code memstore} and {@code store} have in common. An option's second name matches the
- * builder's method. Error messages use the first name, which is replaced if the user typed the second.
+ * The options that the {@code memstore} and {@code store} commands have in common. Some options have a second name,
+ * which matches the corresponding {@code RaftBuilder} method. Error messages are written with the first name, and are
+ * rewritten to use the second name if the user typed that one.
  */
 public abstract class MemberOptions {
 
@@ -299,8 +300,9 @@ public abstract class MemberOptions {
     }
 
     /**
-     * Returns the member's certificate combined with the given trusted authorities, or with its own if
-     * {@code authorities} is null. Returns null if the member has no certificate.
+     * Returns TLS settings with this member's certificate, or null if the member has no certificate. The settings trust
+     * the certificate authorities in the file {@code authorities}, or those configured for the member if that argument
+     * is null.
      */
     protected final @Nullable TlsFiles certificateTrusting(@Nullable Path authorities) throws IOException {
         return certificates == null

@@ -105,8 +105,9 @@ public final class MemberProcess {
     }
 
     /**
-     * Installs the signal handlers, and starts the web server if one is configured. Call this before starting the
-     * member: a member that joined and then found the address in use would count as down in its cluster.
+     * Installs the signal handlers, and starts the web server if one is configured. Call this method before starting
+     * the member. Otherwise the member could join its cluster and then fail because the web address is in use, which
+     * would leave the cluster with a member that is down.
      */
     public @Nullable WebApi begin(Consumer<String> logLevels, StateRoutes routes) throws IOException {
         Runnable stop = () -> {

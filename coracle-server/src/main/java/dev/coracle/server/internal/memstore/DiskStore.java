@@ -48,8 +48,8 @@ final class DiskStore extends RocksDbStateMachine<MapCommand, Boolean> implement
     }
 
     /**
-     * Captures a snapshot in the in-memory map's format. Together with {@link #restore}, this lets a cluster migrate
-     * from the heap to disk one member at a time.
+     * Captures a snapshot in the same format that the in-memory state machine uses. Because {@link #restore} reads that
+     * format too, a cluster can migrate from the heap to disk one member at a time.
      */
     @Override
     public PinnedState snapshot() {

@@ -40,7 +40,8 @@ public sealed interface MapCommand permits Insert, Change {
     };
 
     /**
-     * The result codec. True is encoded as no bytes, for compatibility with versions that have only the insert command.
+     * The codec for a command's result. It encodes true as an empty byte array, because older releases, whose only
+     * command always succeeded, use that as their result.
      */
     Codec<Boolean> RESULT = Codec.of(done -> new byte[done ? 0 : 1], bytes -> bytes.length == 0);
 

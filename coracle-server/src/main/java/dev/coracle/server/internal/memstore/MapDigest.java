@@ -13,7 +13,7 @@ import java.util.HexFormat;
 
 /** The number of entries in a snapshot of the map, and the SHA-256 of its bytes. */
 record MapDigest(long entries, String sha256) {
-    /** Reads a pinned snapshot, and closes it. */
+    /** Computes the digest of a captured snapshot, and then closes the snapshot. */
     static MapDigest of(PinnedState snapshot) {
         ByteBuffer count = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         OutputStream head = new OutputStream() {

@@ -29,31 +29,31 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests for the entries of memstore's map.
+ * The HTTP routes that read and write the entries of memstore's map.
  *
- * <table>
- * <caption>Requests</caption>
- * <tr><th>request</th><th>answer</th></tr>
- * <tr><td>{@code PUT /store/{key}}</td><td>not in raftify: {@code OK} when the body is stored, as it is</td></tr>
- * <tr><td>{@code DELETE /store/{key}}</td><td>not in raftify: {@code OK} when there is no value any more</td></tr>
- * <tr><td>{@code GET /store}</td><td>not in raftify: the entries as JSON, ascending by key, 100 of them or {@code
- *     ?limit=N}; the answer's {@code next} is there if there are more, for {@code ?after=KEY}</td></tr>
- * <tr><td>{@code PUT /store/{key}/{value}}</td><td>{@code OK} when the value is stored; the value may be empty</td></tr>
- * <tr><td>{@code GET /store/{key}}</td><td>the value, linearizable, with an {@code ETag}; {@code ?consistency=lease} saves the round of
- *     messages and trusts the clocks, {@code ?consistency=stale} reads what this member has</td></tr>
- * <tr><td>{@code GET /digest}</td><td>not in raftify: the number of entries and the SHA-256 of what a snapshot of the
- *     state would hold, both of one moment, and an index that was applied before it; takes {@code consistency} as
- *     well</td></tr>
- * </table>
+ * <ul>
+ *   <li>{@code PUT /store/{key}} stores the request body as the value.
+ *   <li>{@code PUT /store/{key}/{value}} stores the value from the path, which may be empty.
+ *   <li>{@code DELETE /store/{key}} deletes the value.
+ *   <li>{@code GET /store/{key}} returns the value with an {@code ETag}. The read is linearizable by default.
+ *       {@code ?consistency=lease} relies on the leader's lease instead, and {@code ?consistency=stale} reads this
+ *       member's local state.
+ *   <li>{@code GET /store} returns up to 100 entries, or {@code ?limit=N}, as JSON in key order. If there are more,
+ *       pass the response's {@code next} field as {@code ?after=KEY}.
+ *   <li>{@code GET /digest} returns the number of entries, the SHA-256 of a snapshot of the same state, and a log index
+ *       that this state includes. It also accepts {@code consistency}.
+ * </ul>
  *
- * <p>{@code PUT} and {@code DELETE} take conditions: {@code If-Match} with the value's {@code ETag}, or {@code *} for any
- * value, and {@code If-None-Match: *} for none. If the condition does not hold, the answer is 412 and nothing is changed.
+ * <p>{@code PUT} and {@code DELETE} respond with {@code OK}, and can be conditional. {@code If-Match} requires the
+ * given {@code ETag}, or any value for {@code *}. {@code If-None-Match: *} requires that the key has no value. If the
+ * condition fails, the status is 412 and nothing changes.
  *
- * <p>Keys are decimal u64. Values are UTF-8, escaped by percent signs where a URL needs it; a plus sign is itself. U+0000 cannot
- * be part of a URL. A query, fragment or body beside a value in the path is refused, as is the body of a {@code DELETE}.
+ * <p>Keys are unsigned 64-bit decimal numbers. A value in the path is percent-encoded UTF-8, in which a plus sign is
+ * not a space and U+0000 is not allowed. A request with a value in its path must have no query, fragment or body, and a
+ * {@code DELETE} must have no body.
  *
- * <p>The status is 404 for a key without a value, 409 for a value when the state is at its limit, and 413 for a value above the
- * limit.
+ * <p>The status is 404 if a key has no value, 409 if the state has reached its size limit, and 413 if a value is too
+ * large.
  */
 public final class MapRoutes implements StateRoutes {
     private static final String KEY = "/store/{key}";

@@ -8,11 +8,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable sorted map from unsigned 64-bit integers to strings. An update returns a new map that shares all but one
- * tree path with the old one. Any thread can therefore read a map at any time, and a snapshot is just a reference.
+ * An immutable sorted map from unsigned 64-bit integers to strings. An update returns a new map that shares all
+ * unchanged tree nodes with the old one. Any thread can therefore read a map at any time, and taking a snapshot only
+ * copies a reference.
  *
- * <p>The map is an AVL tree. Strict balancing is needed because clients choose the keys. In a tree whose depth depends
- * on luck, crafted keys could cause a stack overflow on all members at the same log entry.
+ * <p>The map is an AVL tree, because its depth must be bounded for any keys that clients choose. In a tree without that
+ * guarantee, crafted keys could cause a stack overflow on all members at the same log entry.
  */
 final class TextMap {
     /** The map without entries. */

@@ -31,7 +31,10 @@ public record RaftifyConfig(
         String clusterName,
         List<String> warnings,
         Map<Concern, String> unsupported) {
-    /** The categories of raftify settings that Coracle supports only as command-line options. */
+    /**
+     * The categories of settings that a raftify configuration file may contain, but that Coracle accepts only as
+     * command-line options.
+     */
     public enum Concern {
         DATA,
         MEMBERSHIP,
@@ -174,8 +177,8 @@ public record RaftifyConfig(
     }
 
     /**
-     * Throws if the file has an unsupported setting in this category. Called when no command-line option overrides that
-     * setting.
+     * Throws an exception if the configuration file has an unsupported setting in the given category. Callers skip this
+     * check if a command-line option overrides that setting.
      */
     public void requireNone(Concern concern, String consequence) throws ConfigException {
         String place = unsupported.get(concern);

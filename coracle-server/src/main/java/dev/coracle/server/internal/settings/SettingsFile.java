@@ -19,8 +19,8 @@ import picocli.CommandLine.ParameterException;
  */
 public final class SettingsFile extends OptionsFromEnvironment {
     /**
-     * The keys for which an empty value means the default. For other keys, an empty value probably comes from an
-     * unfilled template.
+     * The configuration keys for which an empty value selects the default. Other keys must not be empty, because an
+     * empty value probably comes from a template variable that was not filled in.
      */
     private static final Set<String> MAY_BE_EMPTY = Set.of(
             "web_server",
@@ -37,7 +37,10 @@ public final class SettingsFile extends OptionsFromEnvironment {
             "max_entry_bytes",
             "max_state_bytes");
 
-    /** The keys for which an empty list would create a new cluster instead of joining one. */
+    /**
+     * The configuration keys that list other members. They must not be empty, because the member would then create a
+     * new cluster of its own instead of joining the intended one.
+     */
     private static final Set<String> NEED_MEMBERS = Set.of("peer_addr", "cluster_config", "founders");
 
     // The file is read only once, since it may be a pipe.

@@ -78,9 +78,11 @@ final class TomlTable {
     }
 
     /**
-     * Decodes a file leniently: as UTF-8, or as UTF-16 if it has that byte-order mark, and with any line endings.
-     * No-break spaces pasted from web pages become tabs, and undecodable bytes become U+FFFD; {@link #legible} rejects
-     * both inside values.
+     * Decodes a configuration file as UTF-8, or as UTF-16 if it starts with that byte-order mark. Any line endings are
+     * accepted.
+     *
+     * <p>No-break spaces, which often come from pasting a web page, are replaced with tabs, and undecodable bytes are
+     * replaced with U+FFFD. {@link #legible} later rejects a value that contains either replacement.
      */
     private static String decoded(byte[] bytes) {
         boolean wide = bytes.length >= 2
@@ -128,10 +130,10 @@ final class TomlTable {
     }
 
     /**
-     * Returns the value at {@code key}, or the elements of its list, as command-line strings.
+     * Returns the value at {@code key}, or the elements of its list, as strings for the command-line parser.
      *
-     * @param verbatim whether the exact spelling matters, as in a name; TOML reads {@code 1.10} as 1.1 and {@code 0x10}
-     *     as 16
+     * @param verbatim whether the value must keep its exact spelling, as a name must; an unquoted number may lose it,
+     *     because TOML reads {@code 1.10} as 1.1 and {@code 0x10} as 16
      */
     List<String> scalars(String key, boolean verbatim) throws ConfigException {
         JsonNode value = value(key);

@@ -28,7 +28,7 @@ public final class UnusedVariables {
      * Returns a warning for each {@code CORACLE_} variable that matches no option.
      *
      * @throws IllegalArgumentException if a variable looks like a misspelling of an option that is not otherwise set,
-     *     or if an empty list of founders would let the member create a cluster alone
+     *     or if the list of initial members (founders) is empty, which would let this member create a cluster alone
      */
     public static List<String> check(Map<String, String> environment, ParseResult parsed) {
         Map<String, OptionSpec> options = new TreeMap<>();
@@ -53,8 +53,8 @@ public final class UnusedVariables {
                 }
             } else if (name.startsWith(PREFIX) && !FOREIGN.matcher(name).matches()) {
                 options.values().forEach(option -> {
-                    // Compare only with an option's first name. Its aliases are common words: CORACLE_MEMBER is more
-                    // likely a script's own variable.
+                    // Look for misspellings of the option's main name only. Its aliases are common words, so a similar
+                    // variable, such as CORACLE_MEMBER, more likely belongs to a user's script.
                     String known = firstVariable(option);
                     if (!value.isEmpty() && resembles(name, known) && !isDecided(option, parsed)) {
                         throw new IllegalArgumentException(
@@ -72,9 +72,9 @@ public final class UnusedVariables {
     }
 
     /**
-     * Checks whether a name is a known name with one typo, or with an abbreviation spelled out, such as
-     * {@code PEER_ADDRESS}. A looser match would reject scripts' own variables: {@code REPLICAS} differs from
-     * {@code REPLACES} in only two letters.
+     * Checks whether a variable name is probably a mistake for a known name. It must have exactly one typo, or spell
+     * out an abbreviation, as {@code PEER_ADDRESS} does for {@code PEER_ADDR}. A looser match would also flag unrelated
+     * variables of users' scripts, such as {@code REPLICAS} for {@code REPLACES}.
      */
     private static boolean resembles(String name, String known) {
         return name.matches(known + "(ESS|ESSES|ECTORY|IFICATE|URATION|_?FILE|_?PATH)")

@@ -28,8 +28,8 @@ public final class StoreOptions extends MemberOptions {
     private static final String PROGRESS = "--watch-progress-notify-interval";
 
     /**
-     * The approximate space that one lock needs: a lease, the key that names its process, and its key in the lock's
-     * queue.
+     * The approximate number of bytes that one lock takes in the store. This covers a lease, a key that describes the
+     * holder's process, and the holder's key in the lock's queue.
      */
     private static final int LOCK_BYTES = 1024;
 
@@ -105,8 +105,8 @@ public final class StoreOptions extends MemberOptions {
     }
 
     /**
-     * Returns a builder for the etcd-compatible server, validated as far as possible without a member, or null if that
-     * server is disabled.
+     * Returns a builder for the etcd-compatible server, or null if that server is disabled. The options are validated
+     * here as far as is possible before the member has started.
      */
     public EtcdServer.@Nullable Builder etcd() throws IOException {
         boolean encrypted = listenUrls.stream().anyMatch(url -> url.strip().startsWith("https:"));
@@ -165,8 +165,8 @@ public final class StoreOptions extends MemberOptions {
     }
 
     /**
-     * Checks that an address can be bound, before the member starts. A member that joined and then could not listen
-     * would count as down in its cluster.
+     * Checks that a client URL's address can be bound. Called before the member starts, because a member that joined
+     * its cluster and then failed to bind would leave the cluster with a member that is down.
      */
     private void probe(URI url) throws IOException {
         try (ServerSocket socket = new ServerSocket()) {

@@ -3,7 +3,10 @@ package dev.coracle.server.internal.web;
 import io.javalin.http.HttpResponseException;
 import org.jspecify.annotations.Nullable;
 
-/** Holds a value that exists only once the member has started. The web server listens before that. */
+/**
+ * Holds a value that becomes available only after the member has started. This is needed because the web server starts
+ * first, and may receive requests earlier.
+ */
 public final class AfterStart<T> {
     private volatile @Nullable T value;
 

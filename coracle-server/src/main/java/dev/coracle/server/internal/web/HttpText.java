@@ -44,7 +44,7 @@ public final class HttpText {
                 return Long.parseUnsignedLong(text);
             }
         } catch (NumberFormatException e) {
-            // Fall through to the error below: the string has no digits, or the number exceeds 64 bits.
+            // The string is empty, or the number exceeds 64 bits. Fall through to the error below.
         }
         throw new HttpResponseException(
                 400, field + ": \"" + abbreviated(text) + "\" must be a whole number from 0 to 18446744073709551615");

@@ -15,20 +15,19 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The requests about the member and its cluster, as raftify's memstore has them.
+ * The HTTP routes for inspecting and operating the member and its cluster. Except for {@code /log}, they follow the
+ * memstore example of raftify, a Raft framework for Rust.
  *
- * <table>
- * <caption>Requests</caption>
- * <tr><th>request</th><th>answer</th></tr>
- * <tr><td>{@code GET /leader}, {@code GET /leader_id}</td><td>the leader's id</td></tr>
- * <tr><td>{@code GET /peers}</td><td>the members, as raftify's JSON</td></tr>
- * <tr><td>{@code GET /debug}</td><td>this member's state, as raftify's JSON</td></tr>
- * <tr><td>{@code POST /log/{levels}}</td><td>not in raftify: {@code OK}, and what is logged is as {@code CORACLE_LOG=levels}
- *     says from now on</td></tr>
- * <tr><td>{@code POST /snapshot}, {@code /leave}, {@code /leave_joint}, {@code /transfer_leader/{id}}, {@code /campaign},
- *     {@code /demote/{term}/{leader_id}}</td><td>{@code OK}. A demotion makes this member give leadership up if it leads
- *     in that term; an election decides who leads next, so the id, a voter's or 0, decides nothing</td></tr>
- * </table>
+ * <ul>
+ *   <li>{@code GET /leader} and {@code GET /leader_id} return the leader's ID.
+ *   <li>{@code GET /peers} returns the members, and {@code GET /debug} returns this member's state, both in raftify's
+ *       JSON format.
+ *   <li>{@code POST /log/{levels}} sets the log levels, in the format of {@code CORACLE_LOG}.
+ *   <li>{@code POST /snapshot}, {@code /leave}, {@code /leave_joint}, {@code /transfer_leader/{id}} and
+ *       {@code /campaign} perform the named operation, and respond with {@code OK}.
+ *   <li>{@code POST /demote/{term}/{leader_id}} makes this member step down if it is the leader in that term. The ID
+ *       must be a voter's ID or 0, but has no effect, because an election chooses the next leader.
+ * </ul>
  */
 final class MemberRoutes {
     /** The list of these routes and those of {@link MonitoringRoutes}, for the bodies of 404 and 405 responses. */
@@ -114,7 +113,8 @@ final class MemberRoutes {
             throw new HttpResponseException(409, "this member is no voter, only voters can lead");
         }
         raft().campaign();
-        // The member handles requests in order, so it has started its campaign by now if it is going to.
+        // The member handles requests in order, so it has already processed the campaign request. If it is still a
+        // follower, it did not start an election.
         RaftStatus status = raft().status();
         if (status.role() == RoleName.FOLLOWER) {
             String id = Long.toUnsignedString(raft().id());

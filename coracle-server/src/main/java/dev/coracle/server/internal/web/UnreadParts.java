@@ -8,9 +8,9 @@ import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.http.HttpURI;
 
 /**
- * Refuses requests that have parts which their route does not read. Such parts are usually ignored. A route refuses
- * them only where ignoring them could do damage: they may belong to the value of a write, or name a different member
- * than the one that would leave. Each {@code hint} parameter is appended to the error message.
+ * Helpers that refuse an HTTP request if it has a query, fragment or body that its route would ignore. Routes use them
+ * only where ignoring such a part could do damage, for example if it is really the rest of a value to be written. Each
+ * method appends its {@code hint} parameter to the error message.
  */
 public final class UnreadParts {
     /** The query parameter that clients append to bypass caches. */
@@ -18,7 +18,10 @@ public final class UnreadParts {
 
     private UnreadParts() {}
 
-    /** Refuses any query but {@code ?_=NUMBER}, even an empty one. */
+    /**
+     * Refuses the request if its URL has a query string, even an empty one. The only exception is the cache-busting
+     * parameter {@code ?_=NUMBER}.
+     */
     public static void refuseQuery(Context context, String hint) {
         String query = uri(context).getQuery();
         if (query != null && !CACHE_BUSTER.matcher(query).matches()) {

@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  * system's queue.
  */
 final class WebServer implements AutoCloseable {
-    /** The maximum size of a request's URL and headers in bytes. Each percent-encoded byte of a value takes three. */
+    /**
+     * The maximum total size of a request's URL and headers, in bytes. It is large because a value may be sent in the
+     * URL, where each percent-encoded byte takes three bytes.
+     */
     static final int MAX_HEADER_BYTES = 64 << 10;
 
     private static final int MAX_CONNECTIONS = 1_024;
@@ -90,7 +93,8 @@ final class WebServer implements AutoCloseable {
             response.setStatus(500);
             Loggers.WEB.error("A request failed", error);
         });
-        // The pool's queue is bounded by the number of connections, since each has at most one job in it.
+        // The pool's queue needs no limit of its own, because connections are limited and each has at most one task in
+        // the queue.
         QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS, MAX_THREADS / 4, IDLE_THREAD_MILLIS);
         threads.setName("web");
         config.jetty.threadPool = threads;
@@ -101,8 +105,8 @@ final class WebServer implements AutoCloseable {
     private static void configureHttp(HttpConfiguration http) {
         http.setRequestHeaderSize(MAX_HEADER_BYTES);
         http.setSendServerVersion(false);
-        // Allow any string as a value, including "..", "%2F" and ";". Jetty's checks prevent ambiguity about files and
-        // servlet contexts. This server has neither, and matches routes on the raw path.
+        // Turn off Jetty's URI checks, so that a value in the path may contain "..", "%2F" or ";". Those checks protect
+        // file paths and servlet contexts. This server has neither, and matches routes on the raw path.
         http.setUriCompliance(UriCompliance.UNSAFE);
     }
 
