@@ -37,8 +37,8 @@ final class Logging {
     private static final String COLOURED = TIME + "%highlight(%-5level) [%thread] %cyan(%logger{24}) - " + TEXT;
 
     /**
-     * The logger name of the Raft core. Its messages are meant for Coracle's developers; the framework logs what they
-     * mean for a member.
+     * The logger name of the Raft core. The core's messages are meant for Coracle's developers, because the framework
+     * logs its own, user-oriented messages for the same events.
      */
     private static final String CORE = "dev.coracle.raft";
 
@@ -88,7 +88,7 @@ final class Logging {
         OutOfMemory outOfMemory = new OutOfMemory();
         context.addTurboFilter(outOfMemory);
         Thread.setDefaultUncaughtExceptionHandler(outOfMemory);
-        context.start(); // This only allows stop() to work again.
+        context.start(); // Needed only because stop() does nothing on a context that is not started.
 
         context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(queue);
         byLogger.forEach((name, level) -> context.getLogger(name).setLevel(level));

@@ -59,7 +59,8 @@ public final class Main {
      * @param arguments the command's name, its options and operands
      */
     public static void main(String[] arguments) {
-        // By default the JVM would keep the old IP address of a member that has moved for 30 s.
+        // Shorten the DNS cache. By default, the JVM would keep using a member's old IP address for 30 s after the
+        // member has moved.
         if (Security.getProperty("networkaddress.cache.ttl") == null
                 && System.getProperty("sun.net.inetaddr.ttl") == null) {
             Security.setProperty("networkaddress.cache.ttl", "2");

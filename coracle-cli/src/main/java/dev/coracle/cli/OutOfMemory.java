@@ -14,9 +14,9 @@ import org.slf4j.Marker;
 import picocli.CommandLine;
 
 /**
- * Halts the process when it runs out of memory. By the time one thread sees the error, others may have lost work, and
- * the process would stay alive but unresponsive. This class handles both an uncaught {@link OutOfMemoryError} and a
- * logged one, because web servers and gRPC catch and log the errors of the code that they call.
+ * Halts the process when it runs out of memory. Continuing is unsafe, because other threads may already have lost work,
+ * which would leave the process alive but unresponsive. This class reacts both to an uncaught {@link OutOfMemoryError}
+ * and to a logged one, because web servers and gRPC catch and log the errors of the code that they call.
  */
 final class OutOfMemory extends TurboFilter implements Thread.UncaughtExceptionHandler {
     /** The error message, encoded in advance because no memory may be available when it is needed. */

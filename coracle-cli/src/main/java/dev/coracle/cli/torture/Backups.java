@@ -28,9 +28,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes backups during the faults, restores each into a separate memstore (the example key-value server), and checks it
- * against the writes acknowledged before the backup began. Keys that are written once must be present. The values of
- * shared keys are added to the history as linearizable reads.
+ * Takes backups while faults are being injected, and verifies them. Each backup is restored into a separate memstore
+ * (the example key-value server), and must contain the writes that were acknowledged before the backup began.
+ *
+ * <p>A key that is written only once must simply be present. For keys that clients overwrite, the restored values are
+ * added to the operation history as reads, and are checked for linearizability.
  */
 final class Backups implements AutoCloseable {
     private static final int MEAN_PAUSE_MILLIS = 3_000;
@@ -78,7 +80,10 @@ final class Backups implements AutoCloseable {
         thread.start();
     }
 
-    /** Stops taking backups, as soon as at least one has been checked against acknowledged writes. */
+    /**
+     * Tells the backup thread to stop. The thread first continues until it has verified at least one backup that
+     * contains acknowledged writes.
+     */
     void finish() {
         finishing.countDown();
     }

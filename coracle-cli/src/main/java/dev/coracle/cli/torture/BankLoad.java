@@ -20,7 +20,7 @@ record BankLoad(Runnable stop, BankLoad.Audit audit) {
         long run() throws IOException, InterruptedException, ExecutionException;
     }
 
-    @SuppressWarnings("deprecation") // Only this bank uses the timers and keys of state machines.
+    @SuppressWarnings("deprecation") // The bank is deprecated, but only it tests state machines' timers and keys.
     static BankLoad ofMachines(Supplier<HostClient> clients, Path statement)
             throws InterruptedException, ExecutionException {
         Bank bank = new Bank(clients.get(), statement);

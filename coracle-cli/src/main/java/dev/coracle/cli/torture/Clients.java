@@ -15,8 +15,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Concurrent clients that write and read through all members. Each client sends one request at a time and never retries
- * a write. The clients share a few keys and switch to new ones every few seconds, which keeps each key's history small
- * enough to check. Every fifth write goes to a fresh key that is never written again.
+ * a write.
+ *
+ * <p>The clients share a few keys, and switch to new keys every few seconds, so that each key's history stays small
+ * enough for the linearizability check. Every fifth write instead goes to a new key that is never written again, so
+ * that a lost write is easy to detect.
  */
 final class Clients {
     private static final int COUNT = 6;
@@ -27,8 +30,8 @@ final class Clients {
     private static final int MEAN_PAUSE_MILLIS = 8;
     private static final int AFTER_REFUSAL_MILLIS = 40;
     /**
-     * The request timeout of most clients, which is about as long as a typical election. The "patient" clients instead
-     * wait as long as a member keeps trying, so they receive its error response.
+     * The request timeout of most clients, which is about the duration of a typical election. A few other clients use a
+     * longer timeout, so that they also receive the error that a member sends when it gives up on a request.
      */
     private static final Duration PATIENCE = Duration.ofMillis(1_500);
 
@@ -68,8 +71,8 @@ final class Clients {
     /**
      * Starts the client threads.
      *
-     * @param outside opens a route with the given timeout, which two out of three clients use; null if all clients use
-     *     the members' web API
+     * @param outside creates, for a given timeout, an alternative to the members' web API that two out of three clients
+     *     use; null if all clients use the web API
      */
     void start(long seed, @Nullable Function<Duration, Route> outside) {
         SplittableRandom random = new SplittableRandom(seed);

@@ -23,8 +23,8 @@ final class Crowd implements AutoCloseable {
     private static final int WATCHES = 5000;
 
     /**
-     * How long each waiter holds the lock. This slows down the writes, so that even with a small heap the store's
-     * change history is long enough for a paused watcher.
+     * How long each waiter holds the lock. The delay limits the write rate. Faster writes would push events out of the
+     * store's bounded history before a paused watcher could read them.
      */
     private static final int HOLD_MILLIS = 20;
 
@@ -42,8 +42,8 @@ final class Crowd implements AutoCloseable {
     void start() {
         long from = StoreClients.revision(store) + 1;
         for (int i = 0; i < WATCHES; i++) {
-            // The range's bounds have no common prefix, so the store needs a range search to see that no event matches
-            // this watch.
+            // Use a range whose bounds have no common prefix. The store must then do a range search, its most expensive
+            // lookup, to find that no event matches this watch.
             Span range = new Span(ByteString.copyFromUtf8("x" + i), ByteString.copyFromUtf8("y"));
             watches.add(store.keys().watch(range, from, events -> {}));
         }

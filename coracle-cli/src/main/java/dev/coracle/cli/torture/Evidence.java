@@ -12,16 +12,19 @@ final class Evidence {
      */
     enum Report {
         /**
-         * A hold was valid during an interval. The arguments are the lock name, the fencing token, and the start and
-         * end times.
+         * A process held a lock or the leadership during a time interval. The arguments are the lock name, the fencing
+         * token, and the start and end times.
          */
         VALID,
         /**
-         * A holder wrote to the protected resource. The arguments are the lock name, the fencing token, and the time
-         * when the hold began.
+         * A lock holder wrote to the resource that the lock protects. The arguments are the lock name, the fencing
+         * token, and the time when the lock was acquired.
          */
         WRITE,
-        /** A holder has stalled before its write. The arguments are the lock name and the fencing token. */
+        /**
+         * A lock holder has deliberately stopped just before its write, so that a fault can be injected there. The
+         * arguments are the lock name and the fencing token.
+         */
         STALLED,
         /** A new watch has started. The argument is its first revision. */
         WATCHING,
@@ -32,7 +35,10 @@ final class Evidence {
     final Holds holds = new Holds();
     final Resources resources = new Resources();
     final Watchers watchers = new Watchers();
-    /** The fencing token of each holder that has stalled, by holder name. */
+    /**
+     * The fencing token of each lock-holder process that is deliberately waiting just before its write, by process
+     * name.
+     */
     private final Map<String, Long> stalled = new ConcurrentHashMap<>();
 
     /** Processes one report line from a {@link HolderProgram}. */
@@ -55,7 +61,9 @@ final class Evidence {
         return stalled.containsKey(holder);
     }
 
-    /** Removes and returns the fencing token with which a holder has stalled. */
+    /**
+     * Removes and returns the fencing token that a lock-holder process reported when it stopped just before its write.
+     */
     long takeStalled(String holder) {
         return Objects.requireNonNull(stalled.remove(holder), holder);
     }

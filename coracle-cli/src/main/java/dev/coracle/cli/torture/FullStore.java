@@ -17,8 +17,9 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 
 /**
- * Fills a store whose members have less heap than the store's limits would require, sends one member the full state as
- * a snapshot, and empties the store again. A member that runs out of memory exits, which fails the run.
+ * Tests that a store refuses writes before its members run out of memory. The members have less heap than the store's
+ * default limits would allow them to use. The test fills the store, makes one member receive the full state as a
+ * snapshot, and then empties the store. The run fails if a member runs out of memory.
  */
 final class FullStore {
     private static final String PREFIX = "fill/";

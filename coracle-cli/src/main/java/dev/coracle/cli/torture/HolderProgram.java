@@ -16,11 +16,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The program of a lock-holder process. It competes for a lock and an election, writes to the resources that they
- * protect while it holds them, and watches all keys. {@link Evidence} reads its reports.
+ * The main program of a lock-holder process in the torture test. The process competes for a lock and an election,
+ * writes to the resources that they protect while it holds them, and watches all keys. {@link Evidence} reads its
+ * reports.
  *
- * <p>Sending this process the name of the lock or the election makes it stall between validating that hold and writing,
- * which is where a pause is dangerous. The command {@link #GO} ends the stall.
+ * <p>If the process reads the name of the lock or the election from its input, it stops after checking that it still
+ * owns that lock or leadership, just before it writes. That is where a pause is most dangerous. The command {@link #GO}
+ * lets it continue.
  */
 final class HolderProgram {
     static final String LOCK = "lock";
@@ -65,7 +67,8 @@ final class HolderProgram {
         try (Hold hold = store.lock(LOCK).acquire()) {
             use(LOCK, hold);
         } catch (HoldLostException e) {
-            // The hold was lost. The store has logged the loss, and the resource has refused any late write.
+            // The lock was lost. Nothing needs to be done: the store has logged the loss, and the protected resource
+            // refuses late writes.
         }
     }
 
@@ -94,8 +97,8 @@ final class HolderProgram {
     }
 
     /**
-     * Checks whether a hold is valid, and if so reports the interval. A lost hold never becomes valid again, so a valid
-     * hold has been valid ever since it began.
+     * Checks whether this process still owns the lock or leadership, and if so reports that it has owned it since
+     * {@code beginNanos}. That conclusion is valid because a {@code Hold} that was lost never becomes valid again.
      */
     private boolean isValid(String name, Hold hold, long beginNanos) {
         long beforeNanos = System.nanoTime();
@@ -110,8 +113,8 @@ final class HolderProgram {
         try {
             Thread.sleep(WORK_MILLIS);
         } catch (InterruptedException e) {
-            // The election was lost and interrupted this thread. Continue with the write, as if it were already in
-            // flight.
+            // This thread was interrupted because the leadership was lost. Write anyway, to simulate a write that was
+            // already in flight.
         }
     }
 

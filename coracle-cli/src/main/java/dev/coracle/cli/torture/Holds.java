@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Records when each hold of a lock or an election was valid, and when holders were killed. Thread-safe. */
+/**
+ * Records the time intervals during which each process owned a lock or the leadership of an election, and the times at
+ * which owners were killed. Thread-safe.
+ */
 final class Holds {
     private record Hold(String name, String holder, long token, long beginNanos) {
         @Override
@@ -23,7 +26,7 @@ final class Holds {
     private final Map<Hold, Long> validUntilNanos = new HashMap<>();
     private final List<Death> deaths = new ArrayList<>();
 
-    /** Records that a hold was valid from {@code beginNanos} to {@code untilNanos}. */
+    /** Records that {@code holder} owned the named lock or leadership from {@code beginNanos} to {@code untilNanos}. */
     synchronized void valid(String name, String holder, long token, long beginNanos, long untilNanos) {
         validUntilNanos.merge(new Hold(name, holder, token, beginNanos), untilNanos, Math::max);
     }

@@ -120,7 +120,10 @@ final class Hosts implements AutoCloseable {
         }
     }
 
-    /** Stops the replica moves, and compares the replicas that the hosts' digests do not cover. */
+    /**
+     * Stops moving replicas between hosts, and checks that all replicas of each group have the same state. This covers
+     * the replicas that the comparison of the hosts' state digests leaves out.
+     */
     List<Check> compareReplicas(Duration timeout) throws IOException, ShellException, InterruptedException {
         if (moves != null) {
             return moves.end();
@@ -146,8 +149,8 @@ final class Hosts implements AutoCloseable {
     }
 
     /**
-     * Waits until the load has caused log compaction and snapshots, so that the faults hit those files even on a slow
-     * machine.
+     * Waits until the load has caused log compactions and snapshots. This ensures that the faults also affect those
+     * operations, even on a slow machine.
      */
     void awaitHousekeeping(Duration timeout) throws IOException, ShellException, InterruptedException {
         Waiting.until(

@@ -21,8 +21,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The environment in which the members run: their file systems and their network. What this machine allows determines
- * which faults are available. Each mechanism is tested before it is reported as available.
+ * The environment in which the members of a torture run execute: their file systems and their network. This class also
+ * determines which faults can be injected on this machine, by trying out the mechanism that each fault needs.
  */
 final class Lab {
     private static final int RESET_MILLIS = 2_000;
@@ -45,12 +45,12 @@ final class Lab {
     }
 
     /**
-     * Creates the file systems and the network, as far as this machine allows.
+     * Creates the members' file systems and their network, as far as this machine allows.
      *
      * @param folder the directory for disk images and namespace files
-     * @param confined the reason why this process has no private namespaces; null if it has them, so that its mounts
-     *     and networks are invisible to other processes and disappear when it exits
-     * @param lying whether syncs will report success without doing anything
+     * @param confined null if this process runs in private Linux namespaces, in which its mounts and networks disappear
+     *     when it exits; otherwise the reason why it does not
+     * @param lying whether the members' syncs will report success without writing anything to disk
      */
     static Lab build(Path folder, int members, @Nullable String confined, boolean lying)
             throws IOException, InterruptedException {

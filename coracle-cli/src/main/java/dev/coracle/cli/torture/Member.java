@@ -41,9 +41,9 @@ final class Member {
      * Creates a member without starting it.
      *
      * @param options the command-line options for every start of the process
-     * @param folder the directory for the traces of its system calls
-     * @param lying whether its syncs report success without doing anything; this applies after each restart, and in the
-     *     first run after {@link #lie} is called
+     * @param folder the directory for the traces of the process's system calls
+     * @param lying whether the process's syncs should report success without writing anything to disk; this takes
+     *     effect at each restart, and for the first start only when {@link #lie} is called
      */
     Member(int index, MemstoreProcess process, Volume volume, List<String> options, Path folder, boolean lying) {
         this.index = index;

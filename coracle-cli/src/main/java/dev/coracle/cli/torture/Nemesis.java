@@ -17,10 +17,12 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
- * Injects the planned faults into the members, undoes each after its duration, and checks that no member exits
- * unexpectedly. At most two faults are active at a time, on different members. A fault that affects all members waits
- * until no other is active, and most steps wait until their member has recovered from the previous fault. Steps that
- * are not due by the end of the run are skipped.
+ * Injects the planned faults into the members, undoes each fault after its duration, and checks that no member exits
+ * unexpectedly.
+ *
+ * <p>At most two faults are active at a time, on different members. A fault that affects all members waits until no
+ * other fault is active. Most faults also wait until their member has recovered from its previous fault. Faults that
+ * have not started when the run ends are skipped.
  */
 final class Nemesis {
     private static final int MAX_AT_ONCE = 2;

@@ -24,9 +24,9 @@ final class Plan {
      * @param holdMillis how long the fault lasts
      * @param fault the kind of fault
      * @param onLeader whether the fault targets the member that is the leader at that time
-     * @param member the index of the target if {@code onLeader} is false
-     * @param others for a link fault, the offset from the target's index to the other end's index, modulo the number of
-     *     members; from 1 to members - 1
+     * @param member the index of the target member if {@code onLeader} is false
+     * @param others selects the second member for a fault between two members: its index is the target's index plus
+     *     this value, modulo the number of members
      * @param isEarly whether the fault may hit a member that is still starting
      */
     record Step(int atMillis, int holdMillis, Fault fault, boolean onLeader, int member, int others, boolean isEarly) {}
@@ -90,8 +90,8 @@ final class Plan {
     }
 
     /**
-     * Returns a plan that restarts all members with the current version, one at a time. This tests options that a
-     * restart alone can change.
+     * Returns a plan that restarts all members one at a time, without changing their version. It is used to test a
+     * rolling change of options.
      */
     static List<Move> restarts(long seed, int members) {
         SplittableRandom random = new SplittableRandom(seed);
@@ -103,10 +103,14 @@ final class Plan {
     }
 
     /**
-     * Returns a plan for a rolling upgrade, in an order that the seed determines. The first member to be upgraded needs
-     * a snapshot from the older version. The last member, before its own upgrade, needs a snapshot from the newer
-     * version. In between, a member of either version joins. Near the end, one member is rolled back and upgraded again
-     * while an older member still exists.
+     * Returns a plan for a rolling upgrade, in an order that the seed determines. The plan covers these cases:
+     *
+     * <ul>
+     *   <li>The first upgraded member receives a snapshot from the older version.
+     *   <li>A new member of either version joins.
+     *   <li>One member is rolled back and upgraded again, while another still runs the older version.
+     *   <li>The last member, before its own upgrade, receives a snapshot from the newer version.
+     * </ul>
      *
      * @param members the initial number of members, which is also the index of the joining member
      */

@@ -79,8 +79,9 @@ final class Recorder {
     }
 
     /**
-     * Records a stale read from one run of a member, which {@code life} identifies. The read is recorded after it has
-     * finished, because only a host's response says which replica served it.
+     * Records a completed stale read. {@code life} identifies the member and its process start, because stale reads
+     * must not go back in time within one process. The read is recorded only after it has completed, because on a
+     * multi-group host only the response tells which replica served it.
      */
     synchronized Outcome wasReadStale(String client, String life, long key, long calledNanos, Answer answer) {
         int mark = answer.text().lastIndexOf(HostProgram.BY_REPLICA);

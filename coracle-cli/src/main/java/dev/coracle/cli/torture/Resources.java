@@ -9,9 +9,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Simulates the resources that the locks protect, one per lock name. A resource refuses writes whose fencing token is
- * lower than one that it has seen. Its decisions use only the tokens, and are then checked against the real order of
- * the holds. Thread-safe.
+ * Simulates the external resources that the locks protect, one per lock name. A resource refuses a write if it has
+ * already seen a higher fencing token. The test later checks that the order of the accepted tokens matches the real
+ * order in which the lock was acquired. Thread-safe.
  */
 final class Resources {
     private record Write(long token, long holdBeginNanos) {}
@@ -25,8 +25,8 @@ final class Resources {
     private int accepted;
 
     /**
-     * Accepts or refuses a write, depending on its fencing token. {@code holdBeginNanos} is the time when the writer's
-     * hold began.
+     * Accepts or refuses a write, depending on its fencing token. {@code holdBeginNanos} is the time when the writer
+     * acquired the lock.
      */
     synchronized void write(String name, long token, long holdBeginNanos) {
         Write last = lastAccepted.get(name);
@@ -41,7 +41,10 @@ final class Resources {
         accepted++;
     }
 
-    /** A holder was paused just before a write, for so long that the write must be refused. */
+    /**
+     * Records that a lock holder was paused just before a write until it had lost its lock, so that the resource is
+     * expected to refuse that write.
+     */
     synchronized void paused(String name, long token) {
         paused.add(new Writer(name, token));
     }

@@ -90,8 +90,9 @@ final class StoreClients implements AutoCloseable {
             counterCalls.make(
                     client, Counter.read(), () -> store.counter(COUNTER).get());
         } else {
-            // Add a large random number. With small ones, a duplicated addition could be mistaken for another addition
-            // whose outcome is unknown.
+            // Add a large random number, so that each sum identifies the additions that it contains. With small
+            // numbers, an addition that was applied twice could be mistaken for another addition whose outcome is
+            // unknown.
             long delta = random.nextLong(1, Integer.MAX_VALUE);
             counterCalls.make(
                     client, Counter.add(delta), () -> store.counter(COUNTER).add(delta));

@@ -13,9 +13,10 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * Injects faults into the processes of a store, in rounds. Each round stalls a lock holder between validating its hold
- * and writing, and then pauses or kills it. Every second round also injects a fault into the members at the same time.
- * The holder's other lock thread and its watch are hit at an arbitrary point.
+ * Injects faults into the processes of a store, in rounds. Each round stops a lock holder after it has checked its lock
+ * and just before it writes, and then pauses or kills that process. The fault also hits the process's other activities,
+ * such as its watch, at an arbitrary point. Every second round injects a fault into the store's members at the same
+ * time.
  */
 final class StoreNemesis {
     /**
@@ -31,11 +32,14 @@ final class StoreNemesis {
         /** Suspends the holder with SIGSTOP until its lease has expired and another holder has written. */
         LONG_PAUSE,
         KILL,
-        /** Suspends the holder with SIGSTOP for less than its lease TTL, so that it may keep its hold. */
+        /** Suspends the lock holder with SIGSTOP for less than its lease TTL, so that it may keep its lock. */
         SHORT_PAUSE
     }
 
-    /** A holder process that has stalled while holding a lock or an election. */
+    /**
+     * A process that holds a lock or the leadership of an election, and is waiting just before its write for a fault to
+     * be injected.
+     */
     private record Caught(Child holder, String name, long token) {}
 
     /** Undoes a fault that was injected into members. */
@@ -59,8 +63,8 @@ final class StoreNemesis {
     }
 
     /**
-     * Runs rounds until the time is up and every kind of holder fault and member fault has been injected. Returns false
-     * if a holder never acquired its lock.
+     * Injects faults in rounds, until the time is up and every kind of fault has been injected into both lock holders
+     * and members. Returns false if a lock-holder process never acquired its lock.
      */
     boolean run(Duration time) throws IOException, ShellException, InterruptedException {
         Set<Fault> faults = EnumSet.of(Fault.KILL, Fault.KILL_ALL, Fault.PAUSE);
@@ -154,7 +158,8 @@ final class StoreNemesis {
         Thread.sleep(random.nextLong(HolderProgram.LEASE.toMillis()));
         caught.holder.resume();
         cure.apply();
-        // Wait long enough for the cluster to expire a lease that the holder may wrongly consider valid.
+        // Before letting the holder write, wait up to one lease TTL for another holder to take over. If the cluster has
+        // expired the lease without the holder noticing, this exposes the error.
         processes.await(HolderProgram.LEASE, () -> evidence.resources.isOvertaken(caught.name, caught.token));
         caught.holder.tell(HolderProgram.GO);
         awaitSuccessor(caught);

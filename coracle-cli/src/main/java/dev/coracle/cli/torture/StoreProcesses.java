@@ -55,10 +55,10 @@ final class StoreProcesses {
     }
 
     /**
-     * Runs this process as a member or a lock holder, until standard input is closed.
+     * Runs this process as a store member or as a lock holder, until standard input is closed.
      *
-     * @param part the members' addresses; for a member, followed by its index, its data directory and its etcd API
-     *     address
+     * @param part the arguments: for a lock holder, only the members' comma-separated addresses; for a member, also its
+     *     index, its data directory and its etcd API address
      */
     static void play(List<String> part, Consumer<String> out) throws IOException, InterruptedException {
         List<String> addresses = List.of(part.get(0).split(",", -1));

@@ -43,14 +43,14 @@ final class Torture implements Run {
     private static final int WEB_PORT = 8_001;
     private static final Duration PROGRESS = Duration.ofSeconds(10);
     /**
-     * Member options with small log segments and few catch-up entries, so that compaction and snapshot transfers are
-     * exercised.
+     * Command-line options that give the members small log segments, and make them keep few log entries after a
+     * snapshot. As a result, a run includes log compactions and snapshot transfers.
      */
     private static final List<String> OPTIONS =
             List.of("--segment-bytes", "262144", "--snapshot-entries", "1000", "--catch-up-entries", "100");
     /**
-     * Member options with even more frequent snapshots, so that members fall behind within seconds and faults hit
-     * checkpoints in progress.
+     * Command-line options that make the members take snapshots very frequently. A member that is down then needs a
+     * snapshot within seconds, and faults often hit a snapshot in progress.
      */
     private static final List<String> FREQUENT_OPTIONS = List.of(
             "--segment-bytes",
@@ -76,16 +76,17 @@ final class Torture implements Run {
      * @param time how long faults are injected
      * @param nodes the number of members, from 3 to 5
      * @param faults the faults to inject; empty for all available faults
-     * @param isLying whether syncs report success without doing anything
+     * @param isLying whether syncs report success without writing anything to disk
      * @param isOnDisk whether the state machines use RocksDB
-     * @param isOfHosts whether the members are hosts with shards
-     * @param hasMoves whether each shard has three replicas, which are moved during the run
+     * @param isOfHosts whether the members are multi-group hosts with shards
+     * @param hasMoves whether each shard has three replicas, which are moved between hosts during the run
      * @param hasEntities whether the shards hold entities
      * @param older the jar of an older version, which all members run first and are upgraded from; null for no upgrade
-     * @param withOlderMembers whether upgraded members are told that older members exist, until none is left
+     * @param withOlderMembers whether upgraded members are started with {@code --older-members} until all members are
+     *     upgraded
      * @param folder the directory for all files of the run
      * @param mainClass the main class that accepts {@code memstore} as its first argument
-     * @param confined the reason why this process has no private namespaces, or null if it has them
+     * @param confined null if this process runs in private Linux namespaces; otherwise the reason why it does not
      */
     record Options(
             Duration time,
@@ -248,7 +249,7 @@ final class Torture implements Run {
         launch.addAll(
                 isNewer
                         ? ThisProgram.command(ThisProgram.SMALL, options.mainClass)
-                        // A jar's manifest lists its dependencies.
+                        // The jar alone suffices as the class path, because its manifest lists its dependencies.
                         : ThisProgram.command(ThisProgram.SMALL, String.valueOf(options.older), options.mainClass));
         if (hosts != null) {
             launch.addAll(List.of("torture", Hosts.AS_HOST));

@@ -31,9 +31,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * The {@code torture} command, which injects real faults into real processes. Faults that need mounts or virtual
- * networks run in a second instance of this program with private namespaces, so that the operating system cleans up
- * however that process ends.
+ * The {@code torture} command, which injects real faults into real processes. If the faults need mounts or virtual
+ * networks, the test runs in a child process with private Linux namespaces. The operating system then removes those
+ * mounts and networks, no matter how the child process ends.
  */
 @Command(
         name = "torture",

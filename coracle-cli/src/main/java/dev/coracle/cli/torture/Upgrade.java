@@ -19,7 +19,10 @@ import java.util.regex.Pattern;
  * previous step's member serves requests again, which means that it has caught up with the committed entries.
  */
 final class Upgrade {
-    /** The number of log entries that members keep before a snapshot, so that lagging members can catch up. */
+    /**
+     * The number of log entries that a member retains after it has compacted its log, so that slightly lagging members
+     * can catch up without a snapshot.
+     */
     static final int CATCH_UP_ENTRIES = 50;
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);
@@ -124,8 +127,8 @@ final class Upgrade {
         }
         boolean needsSnapshot = false;
         if (move.fallsBehind()) {
-            // Add a margin for the entries that the member received after it was asked. At the clients' rate, they are
-            // fewer than this.
+            // Add a margin, because the member may have received more entries between reporting its last index and
+            // being stopped. At the clients' write rate, they are fewer than this margin.
             long needed = last + 2L * CATCH_UP_ENTRIES;
             needsSnapshot = last > 0
                     && await(

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 /** The private file system of one member. */
 final class Volume {
     /**
-     * The size of a volume. It covers the 128 MiB of free space below which the log refuses proposals, plus snapshots
-     * and log segments.
+     * The size of a volume, in MiB. It leaves room for snapshots and log segments in addition to 128 MiB of free space,
+     * because the log refuses proposals when less than that is free.
      */
     private static final int MEBIBYTES = 320;
 
@@ -25,9 +25,9 @@ final class Volume {
     private static final int SMALLEST = 4_096;
 
     /**
-     * A Perl script that shuts down file systems with the ioctl FS_IOC_SHUTDOWN. The request number is _IOR('X', 125,
-     * __u32) on common CPU architectures, and the argument 2 means "without flushing the journal". Perl refuses a
-     * constant as an ioctl argument, so the script uses a variable.
+     * A Perl script that simulates a power cut, by shutting down file systems with the ioctl FS_IOC_SHUTDOWN. The
+     * request number 0x8004587d is {@code _IOR('X', 125, __u32)} on common CPU architectures. The argument 2 means that
+     * the journal is not flushed.
      */
     private static final String SHUT_DOWN =
             "for (@ARGV) { my $how = pack('L', 2); open(my $f, '<', $_) or die \"$_: $!\";"
@@ -82,7 +82,10 @@ final class Volume {
         sync();
     }
 
-    /** Overwrites the middle of each file of one of a host's groups, which {@code choice} selects. Spares the root group. */
+    /**
+     * Corrupts one of the host's Raft groups, by overwriting the middle of each of that group's files. {@code choice}
+     * selects the group, which is never the root group.
+     */
     void damageGroup(int choice) throws IOException {
         HostLayout layout = new HostLayout(data());
         List<Path> files;

@@ -49,9 +49,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP API of raftexample: PUT and GET for a key, which is the raw request target, and POST and DELETE for a
- * member. Responses match the Go program's byte for byte, except for headers unrelated to the request. Failures that
- * the Go program does not report have their own status codes.
+ * The HTTP API of etcd's raftexample. PUT and GET write and read a key, which is the request's raw path. POST and
+ * DELETE add and remove a member.
+ *
+ * <p>Responses match those of the original Go program byte for byte, except for generic headers. For failures that the
+ * Go program does not report, this class uses additional status codes.
  */
 final class KeyValueApi implements AutoCloseable {
     private static final String TEXT = "text/plain; charset=utf-8";
@@ -234,8 +236,8 @@ final class KeyValueApi implements AutoCloseable {
     }
 
     /**
-     * Checks whether a string is a valid peer URL. A Go node crashes on an address that it cannot parse, and again at
-     * each restart, since the address is committed.
+     * Checks whether a string is a valid peer URL. Invalid URLs must be kept out of the log, because a Go node crashes
+     * when it applies one, and crashes again at every restart.
      */
     private static boolean isPeerUrl(String text) {
         try {
@@ -256,8 +258,8 @@ final class KeyValueApi implements AutoCloseable {
     }
 
     /**
-     * Returns the error response for a failure, which the Go program does not report. Status 503 means that the request
-     * was not executed and can be retried; 504 means that its outcome is unknown.
+     * Returns the HTTP error response for a failed request. Status 503 means that the request was not executed and can
+     * be retried, and 504 means that its outcome is unknown. The original Go program does not report such failures.
      */
     private static FullHttpResponse failed(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 final class KeyValueStore implements StateMachine {
     /** Is notified of applied entries, on the thread that applies them. */
     interface Listener {
-        /** Called after an entry is applied. {@code tag} holds the entry's bytes after the key and value. */
+        /**
+         * Called after a log entry has been applied. {@code tag} is the bytes that follow the key and value in the
+         * entry, which identify the request that proposed it.
+         */
         void applied(byte[] tag);
 
         /** Called when a configuration change has taken effect. */

@@ -49,12 +49,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One raftexample member. This class shows how to assemble a {@link RaftNode}, submit proposals to it, and receive its
- * results.
+ * One member of a raftexample cluster. This class shows how to assemble a {@link RaftNode}, submit proposals to it, and
+ * receive its results.
  *
- * <p>{@link #put} and {@link #change} submit proposals. A follower forwards them to the leader, and learns the outcome
- * from the log: each entry identifies its proposer in trailing bytes that the Go program ignores. Committed entries are
- * applied to the {@link KeyValueStore}, and {@link #ended} reports why the member stopped.
+ * <p>{@link #put} and {@link #change} submit proposals. A follower forwards them to the leader, and learns of their
+ * success when it applies their log entries. To recognize its own writes, it appends a unique tag to each entry, which
+ * Go nodes ignore. Committed entries are applied to the {@link KeyValueStore}, and {@link #ended} reports why the
+ * member stopped.
  */
 final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
     static final long CLUSTER_ID = 0x1000;
@@ -140,16 +141,17 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
             throw e;
         }
 
-        // Create the node, which connects the transport, the log and the state machine. It has no threads of its own,
-        // so each of its agents is given one.
+        // Create the node, which connects the transport, the log and the state machine. The node starts no threads
+        // itself, so each of its event loops (agents) gets a thread here.
         try {
             NodeConfig config = NodeConfig.builder()
                     .id(id)
                     .snapshotEntries(SNAPSHOT_ENTRIES)
                     .catchUpEntries(CATCH_UP_ENTRIES)
                     .maxProposalBytes(MOST_ENTRY_BYTES)
-                    // Disable check-quorum. Go nodes ignore a leader with an older term than their own, so their vote
-                    // requests must not be ignored because of that leader.
+                    // Disable check-quorum, which makes a node ignore vote requests while it has a leader. A Go node
+                    // with a higher term ignores the current leader, so it could never rejoin if its vote requests were
+                    // ignored too.
                     .checkQuorum(false)
                     .bootstrap(options.join ? List.of() : firstMembers(options.peers.size()))
                     .build();
@@ -166,8 +168,8 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
     }
 
     /**
-     * Returns the initial members as the Go program defines them, identically on every member: IDs by position, and no
-     * addresses.
+     * Returns the initial members in the form that the Go program uses, so that all members write identical bootstrap
+     * entries. The IDs are 1 to {@code count}, and the addresses are empty.
      */
     private static List<Bootstrap.Peer> firstMembers(int count) {
         List<Bootstrap.Peer> peers = new ArrayList<>();
@@ -188,8 +190,9 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
     // ---- proposals and reads
 
     /**
-     * Sets a key. The future completes when the write is applied on this node, or immediately if the options say so. It
-     * fails with a {@link RequestException}, or with a {@link TimeoutException} if the outcome is unknown.
+     * Sets the value of a key. The returned future completes when the write has been applied on this node, or
+     * immediately if the acknowledgment option is {@code PROPOSED}. The future fails with a {@link RequestException},
+     * or with a {@link TimeoutException} if the outcome is unknown.
      */
     CompletableFuture<Void> put(Bytes key, Bytes value) {
         byte[] gob = new GobKeyValue(key, value).encode();
@@ -208,8 +211,9 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
     }
 
     /**
-     * Adds or removes a member. The future completes when the change takes effect on this node, or immediately if the
-     * options say so. It fails as for {@link #put}.
+     * Adds or removes a member. The returned future completes when the change takes effect on this node, or immediately
+     * if the acknowledgment option is {@code PROPOSED}. The future fails with the same exceptions as that of
+     * {@link #put}.
      */
     CompletableFuture<Void> change(ConfChangeType type, long nodeId, Bytes address) {
         // Use the older ConfChange format, because the Go program ignores ConfChangeV2.
@@ -224,8 +228,8 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
     }
 
     /**
-     * Completes the future immediately if the options acknowledge writes on proposal. A request that was already
-     * refused still reports its failure.
+     * Completes the given future immediately if this node is configured to acknowledge writes when they are proposed,
+     * rather than when they are applied. A future that has already failed keeps its failure.
      */
     private CompletableFuture<Void> acknowledge(CompletableFuture<Void> done) {
         if (options.ack == RaftexampleOptions.Ack.PROPOSED) {

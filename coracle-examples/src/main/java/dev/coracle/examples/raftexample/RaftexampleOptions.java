@@ -10,7 +10,8 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 
 /**
- * The command-line flags: those of the Go program, and additional ones for behavior that is unsafe in the Go program.
+ * The command-line flags of raftexample. They include the flags of the original Go program, and additional flags that
+ * choose between the Go program's unsafe behavior and a safe alternative.
  */
 final class RaftexampleOptions {
     /** When a write is acknowledged. */

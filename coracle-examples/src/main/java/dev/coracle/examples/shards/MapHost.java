@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 
-/** One of the processes that hold the map. Each shard has replicas on three of them. */
+/** The main class of a host process in the sharded map demo. Each of the map's shards has replicas on three hosts. */
 public final class MapHost {
     static final String MAP = "map";
     static final int SHARDS = 16;

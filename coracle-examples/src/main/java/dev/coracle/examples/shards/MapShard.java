@@ -8,14 +8,19 @@ import java.io.InputStream;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The state machine of one shard. It is an ordinary one, and knows nothing about the other shards. */
+/**
+ * The state machine of one shard of the map. It is an ordinary state machine, which needs no knowledge of the other
+ * shards.
+ */
 final class MapShard implements QueryableStateMachine<MapShard.Request, String> {
     sealed interface Request {}
 
-    /** A command. Its result is the previous value, or the empty string. */
+    /**
+     * A command that sets the value of a key. Its result is the previous value, or the empty string if there was none.
+     */
     record Put(String key, String value) implements Request {}
 
-    /** A query. Its result is the value, or the empty string. */
+    /** A query for the value of a key. Its result is the empty string if the key has no value. */
     record Get(String key) implements Request {}
 
     record State(Map<String, String> entries) {}

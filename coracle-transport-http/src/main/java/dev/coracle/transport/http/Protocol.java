@@ -28,6 +28,7 @@ final class Protocol {
     /** The etcd version that this node reports to its peers. It is the newest version that every Go node accepts. */
     static final String VERSION = "3.5.0";
 
+    /** The oldest etcd version that this node accepts from its peers. */
     static final String LEAST_VERSION = "3.0.0";
 
     /** The version assumed for a peer that sends none. */

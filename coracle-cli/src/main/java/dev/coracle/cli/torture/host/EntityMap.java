@@ -43,7 +43,10 @@ public final class EntityMap implements ServedMap {
         }
     }
 
-    /** A command that only reads or refuses, and must be linearizable too. */
+    /**
+     * A command that returns the entity's state without changing it. The test checks that such commands are
+     * linearizable too.
+     */
     record Get() implements Request {
         @Override
         public String run(Entity<String> entry) {

@@ -35,7 +35,7 @@ public final class HostProgram {
     public static final String FOUNDERS = "--founders";
     /** The option that names the file for {@link Events}. */
     public static final String EVENTS = "--events";
-    /** The option that names the file for the bank's bookings. */
+    /** The option that names the file to which the bank workload publishes its balance changes (bookings). */
     public static final String STATEMENT = "--statement";
 
     /** The option that sets the number of replicas of each shard. 0 means a replica on every host. */
@@ -86,14 +86,15 @@ public final class HostProgram {
         }
     }
 
-    @SuppressWarnings("deprecation") // Only this bank uses the timers and keys of state machines.
+    @SuppressWarnings("deprecation") // The bank is deprecated, but only it tests state machines' timers and keys.
     private static RaftHostBuilder withMachines(GroupType<?, ?, ?> map, Path statement) {
         return BankHost.declare(RaftHost.builder(), statement).shards(ShardedMap.NAME, map, ShardedMap.SHARDS);
     }
 
     /**
-     * Returns a host builder for the entity workloads. Each process uses a random fee, like different releases during a
-     * deployment. Snapshots are frequent, so a host that was down for a few seconds needs one.
+     * Returns a host builder for the entity workloads. Each process charges a random transfer fee, to simulate hosts
+     * that run different releases during a deployment. Snapshots are taken frequently, so that a host that was down for
+     * a few seconds has to catch up from a snapshot.
      */
     private static RaftHostBuilder withEntities(Path statement) {
         System.setProperty(
@@ -146,8 +147,9 @@ public final class HostProgram {
     }
 
     /**
-     * Responds with this host's 1-based position among the initial hosts if it leads the root group. The position is
-     * used because a host's ID changes when it is replaced.
+     * Responds with this host's position in the list of initial hosts (starting at 1) if it leads the root group, and
+     * with 503 otherwise. The position is used instead of the host's ID, because the ID changes when the host is
+     * replaced.
      */
     private Answer leader() {
         return host.memberStatus().join().leader() == host.id()
@@ -156,8 +158,8 @@ public final class HostProgram {
     }
 
     /**
-     * Responds with the hashes of the map. Fails unless this host is ready and each group has all its voters, all of
-     * them on current hosts.
+     * Responds with hashes of the key-value map's contents. Responds with an error unless this host is ready, every
+     * Raft group has its full number of voters, and no voter is on a host that has been replaced.
      */
     private Answer digest() {
         RaftStatus own = host.memberStatus().join();

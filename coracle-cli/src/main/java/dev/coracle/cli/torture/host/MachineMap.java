@@ -18,8 +18,9 @@ record MachineMap(RaftHost host, GroupType<Shard.Request, String, Shard> type, S
     }
 
     /**
-     * Reads a key from the local replica. The response names the replica, because a replica that has moved here starts
-     * empty and may be behind its predecessor.
+     * Reads a key from this host's replica, which may be stale. The response includes the replica's member ID. The
+     * checker needs that ID because a new replica on the same host may return older values than the replica that it
+     * replaced.
      */
     @Override
     public Answer readStale(long key) {

@@ -25,7 +25,7 @@ interface Shard extends QueryableStateMachine<Shard.Request, String> {
     /** A query for the value of a key. */
     record Get(String key) implements Request {}
 
-    /** The query for the {@link #summary}. */
+    /** A query for the number of entries and their hash, as returned by {@link #summary}. */
     record Summary() implements Request {}
 
     /** Returns the value of a key, or the empty string if it has none. */

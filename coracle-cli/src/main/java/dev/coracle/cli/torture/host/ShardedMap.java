@@ -21,8 +21,8 @@ public final class ShardedMap {
     static final String NAME = "map";
 
     /**
-     * The padding added to each write. About 100 padded writes fill a segment of the shared log, which triggers log
-     * compaction.
+     * Filler text that is added to each write. With it, about 100 writes fill a segment of the host's log, so that log
+     * compaction happens often.
      */
     static final String PADDING = "x".repeat(2_048);
 
@@ -38,8 +38,8 @@ public final class ShardedMap {
     }
 
     /**
-     * Returns the group type of the shards. Snapshots are frequent, so a host that was down for a few seconds needs
-     * one.
+     * Returns the group type of the shards. It takes snapshots frequently, so that a host that was down for a few
+     * seconds has to catch up from a snapshot.
      */
     static GroupType<Shard.Request, String, Shard> type(boolean isOnDisk) {
         return GroupType.<Shard.Request, String, Shard>of(
