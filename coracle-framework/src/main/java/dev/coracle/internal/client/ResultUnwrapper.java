@@ -22,9 +22,8 @@ public final class ResultUnwrapper<R extends @Nullable Object>
     }
 
     /**
-     * Returns a codec that also decodes results that the members have wrapped with {@link Codec#nullable}. Only
-     * Coracle's own plain codecs are adapted. Any other codec is returned unchanged, because an application's codec may
-     * already remove the wrapping.
+     * Returns a codec that also decodes results that the members have wrapped with {@link Codec#nullable}. Only a
+     * {@code Codec.Plain} is adapted. Any other codec is returned unchanged, because it may remove the wrapping itself.
      */
     public static <R extends @Nullable Object> Codec<R> around(Codec<R> results, ClusterBinding cluster) {
         return results instanceof Codec.Plain ? new ResultUnwrapper<>(results, cluster) : results;

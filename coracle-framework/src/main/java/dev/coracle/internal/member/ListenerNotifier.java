@@ -69,7 +69,7 @@ final class ListenerNotifier {
                 : threads.forPurpose(World.Purpose.LISTENERS).worker(name);
     }
 
-    /** Sets the source of the leader and the members. Never called if the start fails early. */
+    /** Sets the view from which this notifier reads the current leader and members. */
     void watch(MembershipView members) {
         view = members;
     }

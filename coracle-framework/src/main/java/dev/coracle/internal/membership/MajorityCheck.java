@@ -22,25 +22,28 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies that the new set of voters keeps up with the log before the leader changes the voters. The check changes
- * nothing, so its failures never have an unknown outcome.
+ * Verifies that the new voters are alive and up to date before the leader changes the set of voters. The check does not
+ * change the membership, so a failed check means that the change was definitely not made.
  *
- * <p>The check waits twice, each time for a fixed index, because under load no follower has the newest entry. First,
- * the voters must store the current commit index. This step writes nothing, so repeated refusals do not grow the log.
- * In an idle cluster even a dead member has that index, so the voters must then store and apply a new, empty entry,
- * called the barrier. If that takes longer than an election timeout, a voter may have died in the meantime, so the
- * check is repeated with a second barrier.
+ * <p>The check has two steps. Each waits for a fixed log index, because under load no follower ever has the leader's
+ * newest entry. First, the voters must store the current commit index. This step writes nothing, so repeated refusals
+ * do not grow the log. It is not sufficient, because in an idle cluster even a dead member has that index. Second, the
+ * voters must therefore store and apply a new, empty entry, called the barrier. If that takes longer than an election
+ * timeout, a voter may have died in the meantime, so the step is repeated with a second barrier.
  *
- * <p>The steps run sequentially, on several threads. Only the sets are accessed concurrently.
+ * <p>The steps run one after another, though not on the same thread. Only the {@code Set} fields are accessed
+ * concurrently.
  */
 final class MajorityCheck {
-    /** Which of the new voters must keep up. */
+    /**
+     * Specifies which of the new voters must be up to date with the leader's log for a membership change to proceed.
+     */
     enum Need {
-        /** A majority of the new voters, and every learner that is being promoted. */
+        /** A majority of the new voters must be up to date, and so must every learner that is being promoted. */
         MAJORITY,
         /**
-         * All new voters that are already members. Used for a joining node's automatic promotion, which no operator has
-         * requested.
+         * All new voters that are already members must be up to date. This stricter rule applies to the automatic
+         * promotion of a joining node, because no operator has requested that change.
          */
         ALL
     }
@@ -55,24 +58,30 @@ final class MajorityCheck {
     private final Reply<List<Long>> reply;
 
     /**
-     * The maximum time to wait for the voters to reach an index. This also limits how old the evidence of their
-     * liveness can be.
+     * The maximum time to wait for the voters to reach a log index. The limit also ensures that a voter that passes the
+     * check has responded recently.
      */
     private final long maxWaitNanos;
 
     /**
-     * The voters that have been asked to confirm applying the barrier entry, and whose call is pending or has
-     * succeeded.
+     * The voters that have been asked to confirm that they have applied the check's empty test entry, and whose call
+     * has not failed.
      */
     private final Set<Long> asked = ConcurrentHashMap.newKeySet();
 
-    /** The voters that have applied the barrier entry, or whose version does not support the call that confirms it. */
+    /**
+     * The voters that have applied the check's empty test entry. Also includes voters whose version is too old to
+     * confirm this.
+     */
     private final Set<Long> applied = ConcurrentHashMap.newKeySet();
 
     /** The nodes that this request adds. */
     private final List<Long> joiners;
 
-    /** The joining nodes that are assumed to keep up, because they store no entries until this request completes. */
+    /**
+     * The joining nodes that are exempt from the check, because they do not store any log entries until their join
+     * request has completed.
+     */
     private final Set<Long> exemptJoiners = ConcurrentHashMap.newKeySet();
 
     private long index;
@@ -82,7 +91,8 @@ final class MajorityCheck {
     private long barrierAppliedNanos;
 
     /**
-     * Whether the wait had already timed out when the current status was requested, which makes this poll the last one.
+     * Whether the current poll of the voters' progress is the last one, because the time for waiting had already
+     * expired when the poll began.
      */
     private boolean lastPoll;
 
@@ -158,7 +168,8 @@ final class MajorityCheck {
                                     } else if (!raft.configuration().isEquivalentTo(change.before())) {
                                         fail(retryable("the configuration has changed meanwhile"));
                                     } else {
-                                        // Continue off the node's loop thread.
+                                        // Continue on the timer's thread, so as not to delay the Raft node's event
+                                        // loop.
                                         local.timer().schedule(() -> check.accept(raft), 0);
                                     }
                                 },
@@ -208,8 +219,8 @@ final class MajorityCheck {
     private void checkBarrier(Status status) {
         List<Long> stored = stored(status, index);
         stored.stream().filter(change.voters()::contains).forEach(this::askWhetherApplied);
-        // Allow a change that only drops voters that have not stored the barrier. It is safe however slowly the others
-        // apply entries.
+        // If the change only removes voters that have not even stored the test entry, do not require the other voters
+        // to have applied it. Such a change is safe however slowly they apply entries.
         boolean dropsOnlyLagging = lastPoll
                 && change.gaining().isEmpty()
                 && change.losing().stream().noneMatch(stored::contains);
@@ -244,7 +255,8 @@ final class MajorityCheck {
         byte[] request = RpcCalls.awaitAppliedRequest(voter, index, leftNanos);
         var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
                 .whenComplete((response, error) -> {
-                    // The first release and raftify refuse this call. For them, storing the barrier is enough.
+                    // Coracle's first release and raftify nodes do not support this call. For them, it is enough to
+                    // have stored the test entry.
                     if (error == null
                             || RpcCalls.leaderFailure(error, RawNode.NONE).certainty() == Failure.Certainty.NOT_DONE) {
                         applied.add(voter);
@@ -254,7 +266,7 @@ final class MajorityCheck {
                 });
     }
 
-    /** Returns the reason for refusing the change, or null if enough members keep up. */
+    /** Returns the reason for refusing the membership change, or null if enough of the new voters are up to date. */
     private @Nullable String refusal(List<Long> keepingUp, Status status) {
         List<Long> proven = Stream.concat(keepingUp.stream(), joiners.stream().filter(exemptJoiners::contains))
                 .toList();
@@ -279,8 +291,8 @@ final class MajorityCheck {
     }
 
     /**
-     * Returns a description of the lagging members. It omits indexes, so that the message changes only when the reason
-     * does.
+     * Returns a description of the lagging members. The description omits log indexes, so that it stays the same across
+     * retries as long as the same members lag.
      */
     private String describe(List<Long> lagging, Status status) {
         List<Long> stored = stored(status, index);
@@ -302,9 +314,9 @@ final class MajorityCheck {
     }
 
     /**
-     * Refuses the change. A retry with little time left would blame healthy members or end with an unknown outcome.
-     * Close to the deadline, the refusal therefore uses a failure kind that callers of all versions report as retryable
-     * but do not retry automatically.
+     * Refuses the membership change. Normally the refusal makes the caller retry automatically. Close to the deadline,
+     * a different failure kind is used, which callers of all versions pass on to the application. Another attempt would
+     * have too little time, and would wrongly blame healthy members or end with an unknown outcome.
      */
     private void refuse(String text) {
         boolean last = deadlineNanos - local.clock().nanoTime() < maxWaitNanos / 2;

@@ -79,7 +79,8 @@ public final class MemberRemovalHandler {
         CompletableFuture<Boolean> stopped = lifecycle.stopped().thenApply(reason -> true);
         timer.schedule(
                 () -> {
-                    // Closing the timer runs this task early, just before the member stops. That is not a timeout.
+                    // Do not report a timeout if the timer was closed. Closing the timer runs this task early, just
+                    // before the member stops.
                     if (!timer.isClosed()) {
                         stopped.complete(false);
                     }
@@ -107,15 +108,16 @@ public final class MemberRemovalHandler {
                     MemberIds.nameOf(id) + " was removed from the cluster, but " + e.getMessage(), e));
             return;
         }
-        // A requested departure is reported as LEFT, whether the log or the leader confirms it first.
+        // If this member asked to leave, report LEFT, regardless of whether it learned of its removal from its own log
+        // or from the leader.
         StopReason.Kind kind = leaving ? StopReason.Kind.LEFT : StopReason.Kind.REMOVED;
         String reason = leaving ? "it left the cluster" : text;
         lifecycle.stop(new StopReason(kind, MemberIds.nameOf(id) + " is no member any more: " + reason, null));
     }
 
     /**
-     * Stops the member because the other members no longer know it. The removal is not recorded on disk, because the
-     * local log does not confirm it. The member can therefore be restarted if the others are wrong.
+     * Stops this member because the other members say that it is not a member. Nothing is recorded on disk, because the
+     * local log does not confirm a removal. The member can therefore be restarted if the others were wrong.
      */
     public void stopAsUnknown(String text) {
         StopReason.Kind kind = leaving ? StopReason.Kind.LEFT : StopReason.Kind.REMOVED;

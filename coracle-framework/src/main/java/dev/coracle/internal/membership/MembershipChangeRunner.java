@@ -21,22 +21,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one membership change on the leader. The voters change in a single step, after a {@link MajorityCheck}. Up to
- * two preparatory steps protect the quorum:
+ * Runs one membership change on the leader. The set of voters is changed with a single log entry, after a
+ * {@link MajorityCheck}. Up to two preparatory steps protect the quorum:
  *
  * <ul>
- *   <li>A new voter that the majority will depend on is first added as a learner, so that it can receive the log.
- *   <li>A voter that is to be removed may first be demoted. A removed voter stops as soon as it learns of its removal.
- *       If the leader then fails, members that have not learned of the removal still count votes by the old
- *       configuration, and may need that voter. A demoted voter, as a learner, still grants votes and shares its commit
- *       index. Its removal commits only when a majority of the new voters knows that the demotion is committed.
+ *   <li>If a majority will depend on a new voter, that node is first added as a learner, so that it can catch up.
+ *   <li>A voter that is to be removed may first be demoted to a learner. A removed voter stops as soon as it learns of
+ *       its removal. If the leader then failed, members that still use the old configuration might need that voter for
+ *       an election. A learner, in contrast, keeps running and still grants votes. Its removal is committed only after
+ *       a majority of the new voters knows that the demotion is committed.
  * </ul>
  *
- * <p>The voters of a host's root group also run replicas of other groups, and lose those replicas together with their
- * vote. They are therefore always demoted first. Their demotion completes, and their removal starts, only when the
- * leader's membership policy has released them.
+ * <p>In a cluster of hosts, a host that loses its vote in the root group also loses its replicas of the other groups.
+ * Hosts are therefore always demoted first, and are removed only when the leader's membership policy confirms that the
+ * other groups no longer need them.
  *
- * <p>The steps run sequentially, on several threads.
+ * <p>The steps run one after another, though not on the same thread.
  */
 public final class MembershipChangeRunner {
     private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -50,9 +50,9 @@ public final class MembershipChangeRunner {
     /**
      * The requested membership change.
      *
-     * @param updates the addresses and incarnations that the change records, by member ID
-     * @param unawaited the members that are removed without waiting for other groups to release them, because their
-     *     data is known to be lost or because their replacement must be added first
+     * @param updates the addresses and data directory IDs that the change records, by member ID
+     * @param unawaited the hosts to remove without first waiting for their replicas to move to other hosts. This
+     *     applies if a host's data is lost, or if its replacement must be added first
      */
     record Goal(
             List<ConfChangeSingle> changes,
@@ -72,8 +72,8 @@ public final class MembershipChangeRunner {
     private final Reply<VoidResult> reply;
 
     /**
-     * The configuration after the last completed step, or null before the first. Once it is set, the change is partly
-     * applied, and failures are reported with an unknown outcome.
+     * The configuration after the last completed step of this change, or null if no step has completed. Once a step has
+     * completed, the change is partly applied, so any failure is reported as an unknown outcome.
      */
     private @Nullable ConfState reached;
 
@@ -116,8 +116,8 @@ public final class MembershipChangeRunner {
             new MembershipChangeRunner(local, goal, deadlineNanos, reply).advance(current);
             return;
         }
-        // Give the fallback a fresh timeout. Declined transfers could otherwise use up the request's time on every
-        // retry.
+        // If the leadership transfer fails, give the leader's own attempt at the change a fresh timeout. Otherwise the
+        // failed transfer could use up all the time on every retry.
         long timeoutNanos = deadlineNanos - local.clock().nanoTime();
         Reply<VoidResult> handedOver = ReplyCallbacks.of(reply::done, failure -> {
             if (failure.kind() == Failure.Kind.TRANSFERRING) {
@@ -152,8 +152,8 @@ public final class MembershipChangeRunner {
     }
 
     /**
-     * Handles a change that demotes or removes the leader itself: checks that the change is safe, and transfers
-     * leadership to a remaining voter that keeps up.
+     * Handles a change that demotes or removes the leader itself. Checks that the change is safe, and then transfers
+     * leadership to an up-to-date voter, which makes the change when the request is retried.
      */
     void leaveToSuccessor(ConfState current) {
         VoterChange change = VoterChange.of(current, goal.changes());
@@ -239,7 +239,10 @@ public final class MembershipChangeRunner {
                         this::fail));
     }
 
-    /** Continues after a step, unless another request has changed one of the same members since. */
+    /**
+     * Continues the membership change after one of its steps has been applied. Fails instead if another request has
+     * changed the role of one of the affected members in the meantime.
+     */
     private void resume(ConfState last) {
         local.withMembership(deadlineNanos, ReplyCallbacks.<VoidResult>of(reply::done, this::fail), members -> {
             for (ConfChangeSingle change : goal.changes()) {
@@ -284,8 +287,8 @@ public final class MembershipChangeRunner {
     private void afterRelease(List<Long> ids, Runnable next) {
         local.rules().awaitRelease(local, ids, deadlineNanos, ReplyCallbacks.of(released -> next.run(), failure -> {
             if (failure.kind() == Failure.Kind.REFUSED_CONFIG && goal.changes().size() == 1) {
-                // A concurrent promotion has undone the change. Report a definite failure: after an unknown outcome the
-                // sender would retry, and override the promotion.
+                // A concurrent promotion has undone this change. Report a definite failure, because after an unknown
+                // outcome the sender would retry and override that promotion.
                 reply.failed(failure);
             } else {
                 fail(failure);
@@ -344,8 +347,9 @@ public final class MembershipChangeRunner {
     }
 
     /**
-     * Returns the address and incarnation to include in a change for a member. Even a demotion includes them, because
-     * raftify's nodes take a member's address from every change that names the member.
+     * Returns the address and data directory ID to include in a configuration change for the given member. They are
+     * included even in a demotion, because a raftify node overwrites a member's address whenever a change names that
+     * member.
      */
     private MemberTable.Details known(long id) {
         Map<Long, MemberTable.Details> members =

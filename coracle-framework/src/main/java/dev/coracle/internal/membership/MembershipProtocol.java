@@ -4,11 +4,11 @@ import dev.coracle.node.NodeConfig;
 import java.util.List;
 
 /**
- * The parts of a group's membership handling that depend on the protocol dialect: the Raft node's settings, and the
- * reactions to membership events.
+ * The parts of a group's membership handling that differ between Coracle's native protocol and the raft-rs protocol.
+ * These are the Raft node's settings, and the reactions to membership events.
  */
 public interface MembershipProtocol {
-    /** Applies this dialect's settings for the core and the node. */
+    /** Applies the Raft node settings that this protocol requires. */
     void configure(NodeConfig.Builder config);
 
     /** Returns a warning that explains why this member's promotion is pending, or an empty list if none is pending. */

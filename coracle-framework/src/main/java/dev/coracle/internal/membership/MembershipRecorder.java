@@ -72,13 +72,14 @@ public final class MembershipRecorder {
     private void persist(RootMembershipProtocol protocol) {
         long id = node.id();
         persisting.set(false);
-        // Read this flag before the table. If it is true, the table then reflects the whole replayed log.
+        // Check whether the replay has finished before reading the member table, so that a result of true guarantees
+        // that the table reflects the whole log.
         boolean replayed = node.hasReplayed();
         MemberTable table = replica.membership().table();
         try {
             if (table.removed().contains(id) && !replayed) {
-                // Wait for the replay to finish. After StoppedMember.beginNewCluster, a later entry may add this member
-                // again.
+                // Do not act on this member's removal until the log has been replayed. If the cluster was recovered
+                // with StoppedMember.beginNewCluster, a later entry adds the member again.
                 worker.schedule(() -> persistSoon(protocol), timing.electionNanos());
                 return;
             }
@@ -102,8 +103,8 @@ public final class MembershipRecorder {
             }
             waitsForRoom = false;
         } catch (StorageException e) {
-            // Tolerate a full disk only in the native dialect. In raftify's, the file holds data that snapshots lack,
-            // such as the removed IDs.
+            // Tolerate a full disk only in a native cluster. In a raftify cluster the write is essential, because the
+            // file holds data that snapshots lack, such as the IDs of removed members.
             if (directory.isFull() && directory.member().dialect() == Dialect.NATIVE) {
                 retryLater(protocol, e);
             } else {
@@ -113,8 +114,8 @@ public final class MembershipRecorder {
     }
 
     /**
-     * Retries the write later while the member keeps running. An outdated file is safe, because the log also holds the
-     * membership, and a crash could leave the old file too.
+     * Schedules another attempt to write the cluster file, and lets the member keep running. An outdated cluster file
+     * is safe, because the Raft log also records the membership.
      */
     private void retryLater(RootMembershipProtocol protocol, StorageException cause) {
         if (!waitsForRoom) {

@@ -17,11 +17,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Searches the addresses given at startup for unresponsive members, while the cluster has a leader. This is needed
- * after all members have changed their addresses: a member that starts late may know none of the new ones, and the
- * others have ended their {@link LeaderlessPeerSearch}.
+ * Looks for unresponsive members at the addresses that were configured at startup, while the cluster has a leader. This
+ * is needed when all members have changed their addresses and one of them starts late. That member may know none of the
+ * new addresses, and the others have already ended their {@link LeaderlessPeerSearch}.
  *
- * <p>The search ends once every given address belongs to a member, or all members respond.
+ * <p>The search ends once every configured address belongs to a known member, or all members respond.
  */
 public final class MovedMemberSearch {
     private static final int ELECTION_TIMEOUTS_PER_SEARCH = 3;
@@ -69,8 +69,8 @@ public final class MovedMemberSearch {
         if (unassigned.isEmpty()) {
             return;
         }
-        // Search only for members that do not respond at their logged address. Otherwise a given address could be an
-        // alias, or belong to a copy of the member.
+        // Search only for members that do not respond at the address in the log. If a member does respond there, a
+        // second address for it is just an alias, or belongs to a copy of the member.
         Set<Long> silent = ConcurrentHashMap.newKeySet();
         List<CompletableFuture<?>> probes = new ArrayList<>();
         table.members().forEach((id, member) -> {

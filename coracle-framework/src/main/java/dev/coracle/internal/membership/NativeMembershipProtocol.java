@@ -29,8 +29,8 @@ public final class NativeMembershipProtocol implements RootMembershipProtocol {
     private final boolean learner;
 
     /**
-     * Whether this is a host's root group. Its commit index must be durable, because the host acts on applied entries
-     * and a restart must not roll them back.
+     * Whether this is a host's root group. The root group persists its commit index, because the host acts on applied
+     * entries, for example by deleting replicas, and must not see an older state after a restart.
      */
     private final boolean host;
 
@@ -70,8 +70,8 @@ public final class NativeMembershipProtocol implements RootMembershipProtocol {
         ClusterFile file = directory.member();
         config.bootstrap(bootstrap(file))
                 .durableCommits(host)
-                // Let these entries use the reserved disk space: adding hosts and deleting groups is how an operator
-                // frees space.
+                // Let membership entries, and all entries of a host's root group, use the reserved disk space. An
+                // operator needs these entries to free space, by adding hosts or deleting groups.
                 .useReserveFor(entry -> host || EntryEnvelope.concernsMembers(entry.data()))
                 .shareCommit(true)
                 .fastFailover(true)
@@ -84,7 +84,8 @@ public final class NativeMembershipProtocol implements RootMembershipProtocol {
         for (boolean learner : new boolean[] {false, true}) {
             for (Member first : file.firstMembers()) {
                 if ((first.role() == Member.Role.LEARNER) == learner) {
-                    // All initial members must write the same entry, and none knows the others' incarnations.
+                    // With several initial members, omit the data directory IDs. All members must write identical
+                    // bootstrap entries, and none knows the others' IDs.
                     MemberTable.Details known = alone
                             ? new MemberTable.Details(file.address(), file.incarnation())
                             : new MemberTable.Details(first.address(), 0);

@@ -44,8 +44,8 @@ public record RemoveMemberTask(long id) implements VoidTask {
             ConfState configuration = members.configuration();
             boolean lastVoter = configuration.voters().stream().allMatch(voter -> voter == id);
             if (!configuration.contains(id)) {
-                // Already removed, but still wait for its groups to release it: a host that was replaced is removed
-                // before they do.
+                // The member is already removed, but still wait until no hosted group uses it. A replaced host is
+                // removed from the root group before its replicas have been moved.
                 local.rules().awaitRelease(local, List.of(id), deadlineNanos, reply);
             } else if (lastVoter) {
                 reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(id)

@@ -22,11 +22,11 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Promotes, demotes and removes members in one {@link MembershipChangeRunner}. A leader that would lose its vote transfers
- * leadership, and its successor makes the change.
+ * Promotes, demotes and removes members in a single membership change. If the leader itself would lose its vote, it
+ * transfers leadership, and the new leader makes the change.
  *
- * @param changes at most one per member
- * @param expected the membership required before the change; null for any
+ * @param changes the changes, at most one per member
+ * @param expected the membership that must be in effect before the change, or null to accept any
  */
 public record RoleChangeTask(
         List<ConfChangeSingle> changes, @Nullable Expected expected) implements VoidTask {
@@ -60,8 +60,8 @@ public record RoleChangeTask(
     }
 
     /**
-     * Returns true unless the task expects a particular membership. A retry skips completed changes, but would no
-     * longer find the expected membership.
+     * Returns true if the task has no expected membership. A task with an expected membership cannot be retried safely,
+     * because a partly successful first attempt has already changed the membership.
      */
     @Override
     public boolean isIdempotent() {

@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The dialect-specific membership handling that a process needs for its root group: bootstrapping the initial members,
- * joining, learning addresses and detecting removal. One instance is created for each start.
+ * The membership handling of a process's root group, in so far as it differs between the native and the raft-rs
+ * protocol. It covers bootstrapping the initial members, joining, learning addresses and detecting removal. One
+ * instance is created for each start.
  */
 public interface RootMembershipProtocol extends MembershipProtocol {
     /**
@@ -49,7 +50,10 @@ public interface RootMembershipProtocol extends MembershipProtocol {
     /** Called on the worker thread after this member's removal was applied. */
     void removalApplied();
 
-    /** Returns a copy of the cluster file that includes the state that this dialect does not store in the log. */
+    /**
+     * Returns a copy of the cluster file with any membership data added that this protocol does not store in the Raft
+     * log.
+     */
     default ClusterFile remember(ClusterFile file, MemberTable table) {
         return file;
     }

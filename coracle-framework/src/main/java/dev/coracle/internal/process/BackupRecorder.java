@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the time of the cluster's last backup. The time is not stored in the log, so recording it needs neither a
- * quorum nor a new format level. Each process keeps the time in its data directory. The processes exchange it after a
- * backup, and periodically while it is being read. Thread-safe.
+ * Tracks the time of the cluster's last backup. Each process stores the time in its data directory rather than in the
+ * Raft log, so recording it needs neither a quorum nor a new log format. The processes send each other the time after a
+ * backup, and also periodically as long as callers keep querying it. Thread-safe.
  */
 final class BackupRecorder implements LastBackupTracker {
 
@@ -38,8 +38,8 @@ final class BackupRecorder implements LastBackupTracker {
     private static final long EXCHANGE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**
-     * How far in the future a backup time may be before it is ignored. Otherwise one wrong wall clock could hide that
-     * backups have stopped.
+     * The maximum amount by which a reported backup time may lie in the future. Later times are ignored, because a time
+     * from one wrong clock could otherwise hide for a long period that backups have stopped.
      */
     private static final long MAX_AHEAD_MILLIS = TimeUnit.HOURS.toMillis(1);
 

@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds the cluster kind to a data directory that an older version wrote without one. A wrong kind would prevent the
- * directory's real application from starting. The member's own kind is therefore recorded only if the data from before
- * this start confirms it.
+ * Records the cluster kind (the kind of application that the cluster runs) in a data directory that an older version
+ * wrote without one. The running application's kind is recorded only if the directory's existing data shows that it
+ * belongs to that application. Recording a wrong kind would prevent the right application from starting.
  */
 final class ClusterKindRecorder {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);

@@ -92,7 +92,8 @@ final class DirectorySetup {
                     + " directory");
         }
         if (directory.holdsSnapshot() && !(settings.mode instanceof MemberConfiguration.Mode.Join)) {
-            // Refuse to start: the new cluster would delete the snapshot, which may be the last copy of the state.
+            // Refuse to start, because a new cluster would delete the snapshot, which may be the last copy of the
+            // state.
             throw new StorageException("there is a snapshot in " + directory.snapshots() + " and no file "
                     + ClusterFile.NAME + " that identifies its owner. Put the rest of the directory back if it was"
                     + " moved; otherwise move the snapshot elsewhere");
@@ -106,8 +107,8 @@ final class DirectorySetup {
     }
 
     /**
-     * Asks the other members whether this member was removed. This is done only with the {@code founders} setting,
-     * where a pod has the same settings on its first start and on its return.
+     * Asks the other members whether this member was removed, so that it can rejoin as a new member. This is done only
+     * with the {@code founders} setting, which lets a process bootstrap, restart or rejoin with the same configuration.
      */
     private boolean wasRemoved(ClusterFile found) throws StartException {
         if (!(settings.mode instanceof MemberConfiguration.Mode.Founders) || found.state() == ClusterFile.State.LEFT) {
@@ -152,9 +153,9 @@ final class DirectorySetup {
     }
 
     /**
-     * Refuses to start a single-member cluster if the configured addresses belong to a different cluster. A founder
-     * whose directory was emptied bootstraps a second cluster if it cannot reach the first. While that founder is
-     * alone, only the configured addresses show which cluster was intended.
+     * Refuses to start a single-member cluster if a different cluster responds at the configured addresses. This
+     * detects a member that lost its data directory and then bootstrapped a second cluster by mistake, because it could
+     * not reach the original one.
      */
     private void requireSameCluster(ClusterFile found) throws StartException {
         boolean alone = found.peers().keySet().stream().allMatch(member -> member == found.id());

@@ -27,7 +27,9 @@ public interface HostingHooks {
         return null;
     }
 
-    /** Returns the membership policy of the root group's leader in the native dialect. */
+    /**
+     * Returns the membership policy that the root group's leader applies if the cluster uses Coracle's native protocol.
+     */
     default LeaderMembershipPolicy leaderRules() {
         return new NativeMembershipPolicy();
     }

@@ -100,8 +100,8 @@ final class MemberStarter {
     }
 
     /**
-     * Starts an initial member once a majority of the other initial members have confirmed its ID. Blocks only for the
-     * first round of calls, and then continues in the background.
+     * Starts an initial member once a majority of the other initial members have confirmed its ID. Blocks only until
+     * each of those members has been called once, and then continues in the background.
      */
     private void runConfirmed(ClusterFile file) throws StartException, StorageException {
         InitialMemberIdCheck check = InitialMemberIdCheck.begin(caller, worker, timing.clock(), file);
@@ -114,7 +114,8 @@ final class MemberStarter {
                 throw new CompletionException(e);
             }
         });
-        // Also wait for a stop, because a stop closes the worker, and the round would then never finish.
+        // Also stop waiting if the member stops, because that closes the worker, and the calls to the other members
+        // would then never finish.
         BlockingWaits.duringStart(threads, CompletableFuture.anyOf(running, check.firstRound(), lifecycle.stopped()));
         nodeStart.requireRunning();
         if (check.confirmed().isDone()) {
@@ -157,8 +158,10 @@ final class MemberStarter {
 
     /**
      * Asks the cluster to add this member, and waits until the change is applied locally. With the {@code founders}
-     * setting, the request is retried without limit. Each attempt therefore waits through {@code anyOf}, which removes
-     * its callbacks from long-lived futures and so avoids a leak.
+     * setting, the request is retried indefinitely.
+     *
+     * <p>Each attempt waits with {@code anyOf}, which removes its callbacks when it completes. Otherwise the retries
+     * would leak callbacks on long-lived futures.
      */
     private void join(MemberConfiguration<?, ?, ?> settings, long firstDeadlineNanos)
             throws StartException, StorageException {

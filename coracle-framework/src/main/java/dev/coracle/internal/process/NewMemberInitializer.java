@@ -64,7 +64,7 @@ final class NewMemberInitializer {
     }
 
     /**
-     * Waits until this process can bootstrap a cluster with the other founders, or has been given an ID in their
+     * Waits until this process can bootstrap a cluster with the other initial members, or has been given an ID in their
      * existing cluster.
      */
     private ClusterFile foundOrJoin() throws StartException, StorageException {
@@ -141,8 +141,9 @@ final class NewMemberInitializer {
     }
 
     /**
-     * Returns the ID of a new cluster. Several initial members derive it from their shared settings, so that they all
-     * agree. A single founder chooses a random ID, so that it never reuses that of an earlier cluster.
+     * Returns the ID of a new cluster. If there are several initial members, the ID is derived from their shared
+     * settings, so that they all compute the same one. A single initial member chooses a random ID, so that it never
+     * reuses the ID of an earlier cluster.
      */
     private long newClusterId(Dialect dialect, List<Member> first) {
         if (dialect != Dialect.NATIVE) {
@@ -164,8 +165,8 @@ final class NewMemberInitializer {
         }
         JoinTicket ticket = seeds.ticket(addresses, incarnation, deadlineNanos);
         if (!ClusterKinds.mayShareCluster(settings.kind, ticket.kind())) {
-            // The relaying member did not check the kind, because it is older than its leader or does not know the
-            // application's name.
+            // The cluster runs a different kind of application. The contacted member did not detect this itself,
+            // because it runs an older version than its leader or does not know the application's name.
             throw new StartException(
                     StartException.Kind.REFUSED,
                     settings.name("join") + ": the cluster at " + addresses + " runs "
@@ -239,7 +240,8 @@ final class NewMemberInitializer {
 
     /**
      * Derives a cluster ID from a hash of the cluster name and the members, so that members started with different
-     * lists never form one cluster. raft-rs's dialect uses only the name, because its join tickets have no cluster ID.
+     * lists never form one cluster. A raft-rs cluster uses only the name, because a joining node is not told the ID and
+     * must compute it.
      */
     private long clusterIdOf(List<Member> members) {
         StringBuilder text = new StringBuilder(settings.clusterName).append('\n');

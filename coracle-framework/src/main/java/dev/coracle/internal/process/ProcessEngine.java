@@ -82,9 +82,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Assembles and starts the components that exist once per process: the data directory, the port, the addresses of the
- * other processes, and the checks of their identities and versions. These components follow the membership of the
- * <em>root group</em>, use its worker threads, and stop with it. This class passes each component its collaborators, so
- * no component references the engine.
+ * other processes, and the checks of their identities and versions. These components depend on the <em>root group</em>,
+ * which is the Raft group whose members are the cluster's processes. They follow its membership, use its worker
+ * threads, and stop with it.
  */
 public final class ProcessEngine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final MemberConfiguration<C, R, S> settings;
@@ -133,8 +133,8 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
                             settings, world, resources.worker, directory, resources.lifecycle.stopped())
                     .prepare(deadlineNanos);
             if (settings.mode instanceof MemberConfiguration.Mode.Founders) {
-                // Restart the deadline. The wait for the founders is unbounded, and must not use up the time for
-                // joining.
+                // Compute a new deadline, because waiting for the other initial members can take arbitrarily long, and
+                // must not use up the time for joining.
                 deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
             }
             settings.kind = ClusterKinds.moreSpecific(settings.kind, file.kind());
@@ -168,7 +168,10 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         return settings.logStore == null ? DataDirectory.open(disk, path) : DataDirectory.openWithOtherLog(disk, path);
     }
 
-    /** Creates the root group's resources, which from now on are responsible for unlocking the directory. */
+    /**
+     * Creates the root group's threads and life cycle. The returned object takes over the responsibility for unlocking
+     * the data directory.
+     */
     private static MemberResources newResources(
             MemberConfiguration<?, ?, ?> settings, World world, DataDirectory directory, HostingHooks hosting) {
         try {
@@ -270,7 +273,8 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
     }
 
     private RootMembershipProtocol raftifyProtocol(RaftifyFormat format, RaftifyForwarder forwarder) {
-        // The join request already asks for promotion. The member retries only if that request ended halfway.
+        // Delay the promotion request, because the join request already includes one. A separate request is needed only
+        // if the join added this member as a learner and then failed.
         LearnerPromoter promotion = root.newPromotion(timing.requestNanos());
         return new RaftifyMembershipProtocol(
                 node,
@@ -403,7 +407,8 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
             return settings.advertiseAddress;
         }
         if (settings.mode instanceof MemberConfiguration.Mode.Listed listed) {
-            // The shared member list determines the address, regardless of the bind address.
+            // Advertise the address from the configured member list, which all members share, rather than the bind
+            // address.
             for (Member member : listed.members()) {
                 if (member.id() == file.id()) {
                     return member.address();

@@ -32,10 +32,12 @@ record RootGroupStorage(
         CodecSchemaFile shape,
         HostingHooks hosting)
         implements GroupStorage {
-    /** The capacity of an in-memory log, as a multiple of the size that the node retains. */
+    /**
+     * The capacity of an in-memory log, as a multiple of the number of log bytes that the node keeps between snapshots.
+     */
     private static final int MEMORY_CAPACITY_FACTOR = 4;
 
-    /** The allowance for in-flight entries, which is added to the retained size of an in-memory log. */
+    /** Extra capacity of an in-memory log, for entries that are still being replicated. */
     private static final long IN_FLIGHT_BYTES = 64 << 20;
 
     private static final long MAX_BYTES = 1L << 50;
@@ -80,14 +82,15 @@ record RootGroupStorage(
         shape.store();
         ClusterFile.State state = directory.member().state();
         if (state == ClusterFile.State.NEW) {
-            // From now on the node may vote, so an empty log must never again be mistaken for a new one.
+            // Record that the node may vote from now on. If its log is later found to be empty, the log was lost, and
+            // the node must not start as if it were new.
             directory.change(known ->
                     known.withState(known.isFirstMember() ? ClusterFile.State.MEMBER : ClusterFile.State.JOINING));
         }
         if (state == ClusterFile.State.JOINING && term == 0) {
-            // Delete only the snapshots that list this node, which has never been a member. Those are leftovers of an
-            // interrupted transfer from a leader, and take up space that the next transfer needs. Any other snapshot
-            // was in the directory before, and may be the last copy of some state.
+            // This node has never run as a member, so any snapshot that lists it is left over from an interrupted
+            // transfer from a leader. Delete those to make room for the next transfer. Keep all other snapshots,
+            // because they were in the directory before and may be the last copy of some state.
             ClusterFile self = directory.member();
             stores.deleteSnapshotsNaming(self.id(), self.incarnation());
         }

@@ -85,7 +85,9 @@ final class SeedAddressClient {
         return replies;
     }
 
-    /** Detects the cluster's dialect from the first address that responds. */
+    /**
+     * Detects whether the cluster uses the native or the raft-rs protocol, by asking the first address that responds.
+     */
     Dialect dialectOf(List<String> addresses, long deadlineNanos) throws StartException {
         String lastError = "no request was sent";
         try (Caller caller = newCaller()) {

@@ -35,20 +35,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * raftify's log format, in which entries and snapshots contain only the application's bytes. Metadata that a native
- * cluster replicates is kept locally here. Addresses come from join tickets, configuration changes and other members,
- * and are stored in the data directory. Reserved IDs exist only in the leader's memory.
+ * The log format of the raftify library, in which entries and snapshots contain only the application's bytes. Metadata
+ * that a native cluster replicates is therefore kept locally: member addresses are stored in the data directory, and
+ * reserved member IDs exist only in the leader's memory.
  *
- * <p>An entry's context is its proposer's sequence number. raftify counts from 0, and treats any entry with a pending
- * number as its own. Coracle therefore starts at a random number above 2^32, which avoids collisions and lets a member
- * recognize its own entries when another node is the leader.
+ * <p>An entry's context is a sequence number that its proposer chose. A raftify node counts from 0, and assumes that
+ * any entry with one of its pending numbers is its own. Coracle therefore starts at a random number above 2^32. This
+ * avoids collisions, and lets a follower recognize the entries that it has proposed.
  */
 public final class RaftifyFormat implements LogFormat {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private static final long MIN_SEQUENCE = 1L << 32;
 
-    /** Limits the first sequence number, so that the sequence cannot overflow. */
+    /**
+     * The mask that is applied to the random first sequence number, so that the sequence has room to grow without
+     * overflowing.
+     */
     private static final long SEQUENCE_MASK = (1L << 61) - 1;
 
     private static final InetSocketAddress NO_ADDRESS = SocketAddresses.parse("0.0.0.0:0");
@@ -178,7 +181,8 @@ public final class RaftifyFormat implements LogFormat {
             try {
                 found = Bincode.decodeAddresses(change.context().array());
             } catch (CodecException e) {
-                // Not fatal: the entry is already in the log, and other members can supply the addresses.
+                // Only warn, because the entry is already in the log, and the addresses can be learned from other
+                // members.
                 LOG.warn("the addresses of a configuration change cannot be read: {}", e.getMessage());
             }
         }

@@ -37,7 +37,8 @@ public final class RaftifyForwarder implements ForeignLeaderForwarder {
         if (!RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, error)) {
             return false;
         }
-        // Return true even if a concurrent call has already added the address, because this call must be retried too.
+        // Return true even if a concurrent call has already recorded the address as a raftify node, because this
+        // request must be resent in raftify's protocol too.
         addresses.add(address);
         return true;
     }

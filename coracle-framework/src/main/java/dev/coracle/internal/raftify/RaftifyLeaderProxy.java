@@ -48,13 +48,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A proxy that performs tasks on a leader that runs raftify. raftify's responses carry little information and may
- * falsely report success, so outcomes are confirmed in the local log. An outcome that is not confirmed by the deadline
- * is unknown.
+ * Performs tasks on a leader that runs raftify, by translating them to raftify's requests. A raftify response may
+ * falsely report success, so this class confirms each outcome in the local log. If the log does not confirm the outcome
+ * by the deadline, the outcome is reported as unknown.
  *
- * <p>Commands are sent as raft-rs's forwarded proposals, with a context chosen here. The entry keeps the context, which
- * matches its result to the request. raftify's {@code Propose} call is unsuitable: it uses a sequence number that the
- * leader does not reveal, and it crashes the leader during a leadership transfer.
+ * <p>Commands are sent as forwarded Raft proposals, each with a unique entry context, by which the applied entry is
+ * matched to its request. raftify's own {@code Propose} call is not used, because its entry cannot be identified in the
+ * log, and because the call crashes the leader during a leadership transfer.
  */
 public final class RaftifyLeaderProxy {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);

@@ -69,7 +69,9 @@ public final class RaftifyMembershipPolicy implements LeaderMembershipPolicy {
     }
 
     /**
-     * Returns false, because raftify nodes give up joining at the first refusal, and do not respond to Coracle's calls.
+     * Returns false, so that the leader does not delay adding a voter while other voters are unresponsive. A raftify
+     * node would give up joining at the first refusal, and existing raftify voters never respond to Coracle's calls
+     * anyway.
      */
     @Override
     public boolean waitsForSilentVoters() {
@@ -88,7 +90,8 @@ public final class RaftifyMembershipPolicy implements LeaderMembershipPolicy {
     }
 
     /**
-     * Completes with true if the joining node runs raftify, which is detected by its not supporting Coracle's calls.
+     * Returns a future that completes with true if the joining node runs raftify, and therefore stores no entries until
+     * its join has completed. A raftify node is recognized by its not supporting Coracle's calls.
      */
     @Override
     public CompletableFuture<Boolean> storesOnlyAfterJoining(LeaderTaskContext local, long joiner) {

@@ -107,8 +107,8 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
     @Override
     public void configure(NodeConfig.Builder config) {
         ClusterFile file = directory.member();
-        // Disable checkQuorum, as raftify does by default. A lagging raftify node campaigns in ever higher terms, and
-        // members that ignored it while they have a leader would lock it out permanently.
+        // Disable checkQuorum, as raftify does by default. With checkQuorum, members that have a leader ignore vote
+        // requests, so a lagging raftify node would campaign in ever higher terms and never rejoin.
         config.initialConfiguration(format.initialConfiguration(file.firstMembers()))
                 .checkQuorum(false)
                 .shareCommit(true);
@@ -158,8 +158,9 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
     }
 
     /**
-     * Stops this member after its removal, but only once it has no leader. raftify reuses IDs, so the removal in the
-     * log may refer to an earlier node with the same ID.
+     * Stops this member after a removal of its ID has been applied, but only once the member no longer hears from a
+     * leader. The wait is needed because raftify reuses IDs, so the removal may refer to an earlier node with the same
+     * ID.
      */
     @Override
     public void removalApplied() {
@@ -184,8 +185,8 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
     @Override
     public boolean learn(Map<Long, String> addresses) {
         if (replica.membership().equals(Membership.NONE)) {
-            // Ignore the addresses while the member is starting. Recording its empty membership would erase the one in
-            // the cluster file.
+            // Ignore the addresses while the member is starting. Its membership is still empty, and saving it now would
+            // erase the members in the cluster file.
             return false;
         }
         discovery.learn(addresses);

@@ -22,11 +22,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a raftify request to each address in turn, in rounds, until it succeeds or the deadline passes. raftify nodes
- * drop requests while they have no leader or a change is pending, so only a rejection is final.
+ * Sends a raftify request to each address in turn, repeatedly, until it succeeds or the deadline passes. Retries are
+ * needed because raftify nodes drop requests while they have no leader or a membership change is pending. Only an
+ * explicit rejection ends the retries early.
  *
- * <p>Unlike {@code StaggeredCalls}, it waits for each call to end: all calls reach the same leader, where two requests
- * for the same change would compete.
+ * <p>Calls never overlap, because all of them are forwarded to the same leader, where two requests for the same change
+ * would conflict.
  */
 final class RaftifyRequestRetrier {
     /** Sends the request to one node. */
@@ -116,8 +117,8 @@ final class RaftifyRequestRetrier {
         private final long deadlineNanos;
         private final CompletableFuture<A> future = new CompletableFuture<>();
         /**
-         * Whether any member has responded. A member's error is then kept, because it is more useful than later
-         * failures to reach other members.
+         * Whether any member has responded. If so, that member's error is reported in the end, because it is more
+         * informative than a later failure to reach another member.
          */
         private boolean anyResponse;
 

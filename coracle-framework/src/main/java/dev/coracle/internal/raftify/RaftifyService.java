@@ -54,8 +54,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves raftify's requests on any member, and forwards to the leader where needed. In a native cluster, addresses come
- * only from the log, and raftify nodes cannot join.
+ * Serves the gRPC requests of raftify nodes and clients, and forwards them to the leader where needed. In a native
+ * Coracle cluster the service is restricted: raftify nodes cannot join, and requests cannot set member addresses.
  */
 public final class RaftifyService<C, R extends @Nullable Object> implements RaftServiceHandler {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -152,7 +152,8 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
     private static ChangeConfigResultType resultType(Failure failure) {
         return switch (failure.kind()) {
             case REFUSED_CONFIG, CHANGE_PENDING, REFUSED_TRANSFER, TOO_LARGE -> ChangeConfigResultType.REJECTED;
-            // Never return WrongLeader, which makes raftify's client panic. Forwarding has already been retried here.
+            // Never return WrongLeader, because it makes raftify's client panic. Report a timeout instead, since
+            // forwarding to the leader has already been retried.
             case TIMED_OUT, NO_LEADER, NOT_LEADER -> ChangeConfigResultType.TIMEOUT_ERROR;
             case OVERLOADED,
                     NO_SPACE,

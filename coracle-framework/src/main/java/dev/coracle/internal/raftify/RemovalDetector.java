@@ -17,13 +17,13 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Detects a removal that never reached this member's log. A raftify leader drops a member as soon as it applies the
- * removal, possibly before the member learns of it. raftify nodes then ignore the member, which would campaign forever.
- * So a member that has had no leader for a while asks the other voters for their member lists.
+ * Detects that this member was removed from a raftify cluster although the removal never reached its log. A raftify
+ * leader stops replicating to a member as soon as it applies the removal. The raftify nodes then ignore that member,
+ * which would campaign forever. Therefore, a member that has had no leader for a while asks the other voters for their
+ * member lists. It stops if a majority of the voters, or all other voters, do not list it.
  *
- * <p>The member stops if a majority of the voters, or all other voters, omit it. A restarted raftify node may also omit
- * a valid member, because it does not persist addresses. That member cannot recover on its own either: raftify sends
- * only to peers that it knows.
+ * <p>A restarted raftify node may also fail to list a valid member, because it does not persist addresses. Stopping
+ * does no further harm in that case, because raftify sends no messages to members that it does not list.
  */
 public final class RemovalDetector {
     /** The number of election timeouts without a leader after which the voters are queried. */
@@ -126,8 +126,8 @@ public final class RemovalDetector {
     }
 
     /**
-     * Returns whether raftify's JSON member list has the ID as a key. No string value can match the pattern that is
-     * searched for.
+     * Returns whether raftify's JSON member list has the given ID as a key. A substring search is sufficient, because
+     * the pattern contains unescaped quotes and so cannot occur inside a string value.
      */
     private static boolean lists(String json, long id) {
         return json.contains("\"" + Long.toUnsignedString(id) + "\":{");

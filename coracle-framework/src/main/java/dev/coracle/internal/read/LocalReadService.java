@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LocalReadService<S> {
     /**
-     * Starts a read of a particular consistency on the node, which completes the callback once the state machine may be
-     * read.
+     * Starts a read with a particular consistency level on the Raft node. The node completes the callback once the
+     * state machine may be read.
      */
     private interface ReadRequest {
         void start(RaftNode node, long deadlineNanos, Reply<Long> reply);

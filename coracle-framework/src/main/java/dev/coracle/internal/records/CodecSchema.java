@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * graph, since types may be recursive. It is stored as a version byte, a CRC-32C of the remaining bytes, and this
  * record encoded by a {@link RecordCodec}.
  *
- * @param codecs the root type of each of a member's codecs, named by the codec's role; codecs without records are
- *     omitted
+ * @param codecs the root type of each of a member's codecs, named by the codec's purpose, such as "commands". Codecs
+ *     that do not encode records are omitted
  */
 public record CodecSchema(List<Part> codecs, List<Type> types) {
     static final String RECORD = "record";
@@ -67,8 +67,8 @@ public record CodecSchema(List<Part> codecs, List<Type> types) {
     }
 
     /**
-     * Returns the schema of a member's codecs, including additional codecs that are keyed by role. Versions that do not
-     * know a role ignore it.
+     * Returns the schema of a member's codecs for commands, results and state, and of the further codecs in the map.
+     * The map's keys name the purpose of each codec. Older versions ignore codecs whose key they do not know.
      */
     public static CodecSchema of(
             Codec<?> commands, Codec<?> results, @Nullable Codec<?> state, Map<String, Codec<?>> further) {

@@ -7,8 +7,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Merges into a schema the parts that only an earlier schema has, and marks them as removed. Stored values may still
- * use those parts, so their positions must not be reused.
+ * Merges an earlier schema into the current one. Record components, permitted types and enum constants that only the
+ * earlier schema has are kept, and marked as removed. Stored values may still use them, so their positions must not be
+ * reused.
  */
 public final class CodecSchemaMerger {
     /** The prefix that marks the name of a removed part. No Java identifier starts with it. */

@@ -114,7 +114,8 @@ final class JdkTypeEncodings {
                     writeOffset(out, value.getOffset());
                 },
                 in -> OffsetDateTime.of(readDateTime(in), readOffset(in)));
-        // The offset is stored too, which preserves the instant if the zone's rules change after the value is written.
+        // Store the offset as well as the zone, so that the instant stays the same if the zone's rules change after the
+        // value is written.
         fixed(
                 ZonedDateTime.class,
                 (out, value) -> {

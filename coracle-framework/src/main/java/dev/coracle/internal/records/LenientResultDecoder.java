@@ -16,8 +16,8 @@ public final class LenientResultDecoder {
     }
 
     /**
-     * Signals that an encoded record has more components than the reader's type. If more data follows, the extra
-     * components can be skipped only with the writer's schema.
+     * Signals that an encoded record has more components than the reader's record type. If the record is not the last
+     * value in the input, the extra components can be skipped only with the writer's schema, which gives their types.
      */
     static final class UnknownComponentsException extends IllegalArgumentException {
         private static final long serialVersionUID = 1;
@@ -32,8 +32,10 @@ public final class LenientResultDecoder {
     }
 
     /**
-     * Decodes a result. If {@code written}, the {@link #shapeOf schema} of the writer's codec, is not null, components
-     * that the reader does not know are dropped first.
+     * Decodes a result that may have been written by a newer version of the application.
+     *
+     * @param written the {@link #shapeOf schema} of the writer's codec, which is used to drop the record components
+     *     that the reader does not know, or null to decode the bytes as they are
      */
     public static <R extends @Nullable Object> R decode(Codec<R> codec, byte[] bytes, @Nullable CodecSchema written) {
         return decode(codec, written == null ? bytes : ResultTrimmer.trim(bytes, written, shapeOf(codec)));
