@@ -12,15 +12,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A Java type whose type variables are replaced by their arguments.
+ * A Java type whose type variables have been replaced by their arguments.
  *
- * @param raw {@code Object} for a variable without an argument
- * @param name the name in error messages
+ * @param raw the type's class, or {@code Object} for a type variable that has no argument
+ * @param name the type's name in error messages
  * @param arguments the type arguments that affect the encoding, or the element type of an array
  */
 record ResolvedJavaType(Class<?> raw, String name, List<ResolvedJavaType> arguments) {
     /**
-     * The limit on nested type arguments, which stops the infinite expansion of types such as
+     * The maximum total number of nested type arguments. The limit stops the infinite expansion of types such as
      * {@code record Nest<T>(T value, Nest<List<T>> next)}.
      */
     private static final int MAX_SIZE = 100;

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ResultTrimmer {
     /**
-     * The maximum nesting depth of values. It exceeds the limit for records, because containers between records count
-     * too.
+     * The maximum nesting depth of values. This is higher than the limit on nested records, because it also counts the
+     * lists, sets and maps between the records.
      */
     private static final int MAX_DEPTH = 4 * ValueWriter.MAX_DEPTH;
 
@@ -27,8 +27,11 @@ final class ResultTrimmer {
     }
 
     /**
-     * Returns the bytes without the components that {@code known} lacks. The bytes are returned unchanged if either
-     * schema has no records.
+     * Rewrites an encoded result so that it contains only the record components of the reader's schema. The bytes are
+     * returned unchanged if either schema has no records.
+     *
+     * @param written the schema with which the bytes were written
+     * @param known the reader's schema
      */
     static byte[] trim(byte[] bytes, CodecSchema written, CodecSchema known) {
         return written.codecs().isEmpty() || known.codecs().isEmpty()

@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds the incompatible changes between two schemas. The reverse of an allowed change is accepted too, since it may be
- * a rollback. If a stored value uses a part that was rolled back, decoding fails rather than misreading the value.
+ * Finds the incompatible changes between two versions of a codec's schema. The reverse of a compatible change, such as
+ * removing a record's last component, is also accepted, because it may be a rollback. This is safe because a stored
+ * value that uses the removed component fails to decode instead of being misread.
  */
 public final class SchemaCompatibilityChecker {
     /**

@@ -14,8 +14,8 @@ public final class ValueReader {
     private int depth;
 
     /**
-     * Whether the next record is the last value that the reader needs, so that unknown components at its end can be
-     * skipped.
+     * Whether the next record is the last value that the caller needs. If so, the record may have extra components that
+     * the reader does not know, because the remaining input can simply be ignored.
      */
     boolean mayIgnoreRest;
 

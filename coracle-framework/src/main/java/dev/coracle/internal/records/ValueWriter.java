@@ -85,7 +85,8 @@ public final class ValueWriter {
         for (int i = 0; i < characters; i++) {
             char character = value.charAt(i);
             if (character >= 0x80) {
-                // Not ASCII, so the size written above is wrong.
+                // The string is not pure ASCII, so its length in bytes differs from the size written above. Start over
+                // with UTF-8.
                 length = start;
                 bytes(Codec.utf8().encode(value));
                 return;

@@ -10,9 +10,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue that runs one group's codecs and command checks off the network threads, which all groups share. The queue
- * occupies at most one thread, however long a task blocks. Its length is bounded by the limits on pending requests.
- * Thread-safe.
+ * A queue that runs the application's codecs and command checks for one group. This keeps application code off the
+ * network threads, which all groups share. The queue uses at most one thread at a time, even if a task blocks. It needs
+ * no capacity limit of its own, because the number of pending requests is limited. Thread-safe.
  */
 public final class CodecTaskQueue {
     /** How long a task may block before the tasks queued behind it are abandoned. */

@@ -15,11 +15,12 @@ public interface CommandAdmissionGate {
     }
 
     /**
-     * Admits or refuses a command. An admitted command is passed to {@code propose} together with its callback.
-     * Otherwise {@code reply} fails with an outcome that says that the command was not applied.
+     * Admits or refuses a command. If the command is admitted, it is passed to {@code propose} together with its
+     * callback. Otherwise {@code reply} fails, and the failure says that the command was not applied.
      *
      * @param data the encoded command, including its envelope
-     * @param needed the command's requirements; the cluster already requires the version given here
+     * @param needed the command's requirements. The caller has already ensured that the cluster runs the required
+     *     version
      */
     void pass(
             byte[] data,
@@ -29,8 +30,8 @@ public interface CommandAdmissionGate {
             Proposer propose);
 
     /**
-     * Returns whether this member's wall clock differs so much from the majority's that the member would not remain
-     * leader.
+     * Returns whether this member's wall clock differs so much from the majority's clocks that the member should give
+     * up leadership.
      */
     boolean hasWrongClock();
 }

@@ -6,8 +6,8 @@ public interface ForeignLeaderForwarder {
     ForeignLeaderForwarder NONE = new ForeignLeaderForwarder() {};
 
     /**
-     * Sends one try and returns true if the leader is known to run another Raft implementation. Otherwise returns
-     * false.
+     * Sends one attempt of a request to the leader, if that leader is known to run another Raft implementation. Returns
+     * whether the attempt was sent.
      */
     default boolean forward(RetryingRequest<?> attempt, long leader, String address) {
         return false;

@@ -2,11 +2,12 @@ package dev.coracle.internal.request;
 
 /**
  * Background work that a leader starts automatically, without a request. The work is paused before a leadership
- * transfer, because the new leader would otherwise suspect unfinished work of having crashed its predecessor.
+ * transfer. Otherwise the new leader would find unfinished work, and would suspect that this work had crashed the
+ * previous leader.
  */
 public interface LeaderBackgroundWork {
     /**
-     * Pauses the work, and calls {@code onHeld} whenever no work is in progress. If the state machine hangs,
+     * Stops starting new work, and calls {@code onHeld} whenever no work is in progress. If the state machine hangs,
      * {@code onHeld} is never called.
      */
     void hold(Runnable onHeld);

@@ -9,14 +9,17 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's membership policy, which depends on the protocol dialect: which IDs the leader assigns, and which
- * requests it refuses.
+ * The leader's rules for membership changes, such as which member IDs it assigns and which requests it refuses. The
+ * rules differ between Coracle's native protocol and the raft-rs protocol.
  */
 public interface LeaderMembershipPolicy {
     /** Reserves an ID for a new member. This leader will not assign the ID to any other node. */
     void reserveId(LeaderTaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply);
 
-    /** Chooses the ID for a join ticket. The ID is new, unless the dialect recognizes the joining node. */
+    /**
+     * Chooses the member ID for a node that asks to join. By default, a new ID is reserved. An implementation may
+     * instead return the ID of an existing member at the same address.
+     */
     default void ticketId(
             LeaderTaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {
         reserveId(local, address, incarnation, deadlineNanos, reply);
@@ -27,8 +30,8 @@ public interface LeaderMembershipPolicy {
     String additionRefusal(long id, String address, Membership members);
 
     /**
-     * Returns whether the leader guards against unresponsive voters: it delays a joiner's promotion until all voters
-     * keep up, and refuses to remove half of the voters in one change.
+     * Returns whether the leader takes extra care when some voters are unresponsive. If so, it delays the promotion of
+     * a joining node until all voters are up to date, and refuses to remove half of the voters in one change.
      */
     boolean waitsForSilentVoters();
 
@@ -65,16 +68,17 @@ public interface LeaderMembershipPolicy {
     }
 
     /**
-     * Returns the reason why the voters in {@code ids} could not be released from their duties if only
-     * {@code remainingVoters} were left, or null if they could.
+     * Checks whether the voters in {@code ids} can hand their duties outside this group, such as hosting replicas, over
+     * to {@code remainingVoters}. Returns the reason if they cannot, and null if they can.
      */
     default @Nullable String releaseRefusal(List<Long> ids, List<Long> remainingVoters) {
         return null;
     }
 
     /**
-     * Checks for obstacles to releasing the voters that only other members know about. This is the asynchronous
-     * complement of {@link #releaseRefusal}, and does not block.
+     * Asks other members whether anything prevents the voters in {@code ids} from giving up their duties outside this
+     * group, such as hosting replicas. This complements {@link #releaseRefusal}, which uses only local information.
+     * Does not block.
      */
     default void checkRelease(List<Long> ids, List<Long> remainingVoters, long deadlineNanos, Reply<VoidResult> reply) {
         reply.done(VoidResult.DONE);
@@ -102,8 +106,8 @@ public interface LeaderMembershipPolicy {
     }
 
     /**
-     * Checks whether a joiner stores no entries until its join request has completed. The leader must not wait for such
-     * a joiner to catch up.
+     * Checks whether a joining node stores no log entries until its join request has completed. The leader must not
+     * wait for such a node to catch up, because that wait would never end.
      */
     default CompletableFuture<Boolean> storesOnlyAfterJoining(LeaderTaskContext local, long joiner) {
         return CompletableFuture.completedFuture(false);

@@ -19,13 +19,14 @@ public abstract class LeaderRoute {
     public abstract long nanoTime();
 
     /**
-     * Returns the initial timeout per try, for tasks that have one. The timeout is long enough to elect a new leader.
+     * Returns the timeout of a request's first attempt, for tasks that limit each attempt separately. The timeout is
+     * long enough to elect a new leader.
      */
     public abstract long firstTryNanos();
 
     /**
-     * Runs a non-blocking task after a delay. A member that is stopping runs the task early, and a closed client
-     * discards it.
+     * Runs a task after a delay. The task must not block. If a member stops, its pending tasks run immediately, whereas
+     * a client discards them when it is closed.
      */
     public abstract void schedule(Runnable task, long delayNanos);
 
@@ -60,12 +61,12 @@ public abstract class LeaderRoute {
     /** Schedules a retry after a delay. The retry happens earlier if the leader changes. */
     final void park(RetryingRequest<?> attempt, long delayNanos) {
         parked.add(attempt);
-        // Mark the request only after adding it. Otherwise an earlier timer could wake it first, and the map entry
-        // would leak.
+        // Mark the request as parked only after adding it to the map. Otherwise a timer from an earlier retry could
+        // wake the request first, and its map entry would never be removed.
         attempt.markParked();
         schedule(attempt::wake, delayNanos);
         if (hasStopped()) {
-            // The shutdown may already have closed the timer and failed the other parked attempts.
+            // Fail the request here, because the shutdown may already have finished failing the parked requests.
             attempt.stop(notRunning());
         }
     }

@@ -22,8 +22,9 @@ public interface LeaderTask<T extends @Nullable Object> {
     boolean isIdempotent();
 
     /**
-     * Returns whether each try has its own timeout, so that an unresponsive member or an isolated leader does not use
-     * up all the time until the deadline. Useful only if the task {@linkplain #isIdempotent is idempotent}.
+     * Returns whether each attempt has its own timeout, so that one unresponsive member or isolated leader does not use
+     * up all the time until the deadline. This is useful only if the task {@linkplain #isIdempotent is idempotent},
+     * because the outcome of a timed-out attempt is unknown.
      */
     default boolean hasTryTimeout() {
         return false;
@@ -35,14 +36,18 @@ public interface LeaderTask<T extends @Nullable Object> {
     }
 
     /**
-     * Returns whether the task is retried as cautiously as a query. This applies to tasks that run application code
-     * only on the leader, because retries could hang or crash one leader after another.
+     * Returns whether the retry rules for queries apply to this task. These rules stop the retries if the task may have
+     * hung or crashed a leader. They are meant for tasks that run application code only on the leader, which could
+     * otherwise bring down one leader after another.
      */
     default boolean isRepeatedAsQuery() {
         return false;
     }
 
-    /** Returns whether a member's response reports this task as the slow query that keeps its state machine busy. */
+    /**
+     * Returns whether the given response from a member says that the member's state machine is busy running this task
+     * as a slow query.
+     */
     default boolean isSlowAt(MemberList member) {
         return false;
     }
@@ -77,8 +82,9 @@ public interface LeaderTask<T extends @Nullable Object> {
     T readResult(ByteReader in) throws MalformedException;
 
     /**
-     * Decodes an application result, using the schema of the codec that wrote the result if {@code written} is not
-     * null.
+     * Decodes a result that may have been written by a different version of the application.
+     *
+     * @param written the schema of the codec that wrote the result, or null if it is unknown
      */
     default T readResult(ByteReader in, @Nullable CodecSchema written) throws MalformedException {
         return readResult(in);

@@ -98,13 +98,14 @@ public record LeaderTaskContext(
     }
 
     /**
-     * Transfers leadership to the most up-to-date responsive member of {@code voters}. This method always fails
-     * {@code reply}: with {@code NOT_LEADER} and the new leader after a successful transfer, and otherwise with the
-     * reason why no transfer took place.
+     * Transfers leadership to the most up-to-date responsive member of {@code voters}, so that the request can be
+     * retried there. This method therefore always fails {@code reply}. After a successful transfer, the failure is
+     * {@code NOT_LEADER} and names the new leader. Otherwise it explains why the transfer failed.
      */
     public void handOver(List<Long> voters, long deadlineNanos, Reply<?> reply) {
         node.status(deadlineNanos, ReplyCallbacks.onDone(reply, status -> {
-            // A peer that has just disconnected or is far behind is not in the replicate state.
+            // Consider only peers in the replicate state, which excludes peers that have just disconnected or are far
+            // behind.
             List<Long> candidates = status.raft().progress().stream()
                     .filter(peer -> peer.id() != node.id()
                             && voters.contains(peer.id())

@@ -90,8 +90,9 @@ public final class MemberRoute extends LeaderRoute {
     }
 
     /**
-     * Forwards a client's or joiner's request to the leader once, and returns the response in {@link TaskCodec}'s
-     * format. Retries are left to the sender, which can switch to another member if this member is partitioned.
+     * Forwards a request from a client or a joining node to the leader, and returns the response in {@link TaskCodec}'s
+     * format. This method does not retry, because the sender can do that better: it can switch to another member if
+     * this member is partitioned.
      */
     public CompletableFuture<byte[]> relay(LeaderTask<?> task, LeaderTaskContext local, long leftNanos) {
         long leader = node.leader();

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * futures. Thread-safe.
  */
 public final class PendingRequestTracker {
-    /** The overhead charged per request in addition to its command. Matches the node's accounting. */
+    /**
+     * The number of bytes that each pending request counts toward the memory limit, in addition to the size of its
+     * command. The Raft node uses the same value.
+     */
     public static final int REQUEST_OVERHEAD_BYTES = 128;
 
     /** Timeouts are capped at this value, so that deadline arithmetic cannot overflow. */
@@ -164,8 +167,10 @@ public final class PendingRequestTracker {
     }
 
     /**
-     * Converts a failure to the exception that the application sees. If {@code triedElsewhere} is true, the outcome is
-     * reported as unknown, because the previous user of a resumed session may already have had the command applied.
+     * Converts a failure to the exception that the application sees.
+     *
+     * @param triedElsewhere whether an earlier user of a resumed session may have sent the same command. If so, the
+     *     outcome is reported as unknown
      */
     public RaftException exception(Failure failure, boolean triedElsewhere) {
         RaftException.Kind kind = switch (failure.kind()) {
@@ -288,7 +293,10 @@ public final class PendingRequestTracker {
             promise.fail(exception);
         }
 
-        /** Fails a read. Reads change nothing, so an unknown outcome is reported as a retryable timeout. */
+        /**
+         * Fails a read. An unknown outcome is reported as a timeout that the application may retry, because a read
+         * changes nothing.
+         */
         public void readFailed(Failure failure, long deadlineNanos) {
             boolean late = origin.route().nanoTime() - deadlineNanos >= 0;
             if (failure.certainty() != Failure.Certainty.UNKNOWN

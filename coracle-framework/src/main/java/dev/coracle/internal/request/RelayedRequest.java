@@ -21,17 +21,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a task from a node that does not know the leader yet, such as a joining node. The addresses are tried in
- * rotation, and each member is asked to relay the task, until the task succeeds or the deadline passes. A probe without
- * side effects skips unresponsive addresses, so the task itself is sent to only one address at a time.
+ * Sends a task to the leader from a node that does not know the leader yet, such as a joining node. The given addresses
+ * are tried in rotation, and each member is asked to forward the task, until the task succeeds or the deadline passes.
+ * Before each attempt, a harmless probe selects a responsive address, so the task itself is never sent to two addresses
+ * at once.
  *
- * <p>A refusal by the leader is final. A refusal at the RPC level is final only if all addresses refuse, because a
- * member may have moved and left its address to a node of another cluster.
+ * <p>If the leader refuses the task, the request fails immediately. If an address refuses the call itself, the request
+ * fails only once all addresses have done so, because one address may have been taken over by a node of another
+ * cluster.
  */
 public final class RelayedRequest<T extends @Nullable Object> {
     private static final long ROUND_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** The timeout per address, which leaves time for the others. */
+    /** The timeout of the call to one address. It is limited so that time remains to try the other addresses. */
     private static final long TRY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final Caller caller;
@@ -91,8 +93,8 @@ public final class RelayedRequest<T extends @Nullable Object> {
         } else if (order.size() == 1) {
             send(order.get(0));
         } else {
-            // Pick the first address whose probe completes, even with an error: such an address also fails the request
-            // quickly.
+            // Pick the first address whose probe completes. A failed probe is acceptable too, because the request will
+            // then also fail quickly at that address, and move on to the next.
             var unused = StaggeredCalls.first(
                             worker,
                             order,

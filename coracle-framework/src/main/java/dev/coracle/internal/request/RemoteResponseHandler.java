@@ -6,16 +6,16 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the response or error of a call to another process, and ensures that a response is never decoded on the
- * sending thread. That could otherwise happen if the response arrives before the handler is registered, and a slow
- * application codec would then block a {@code propose} call or a timer.
+ * Handles the response or error of a call to another process, and ensures that the response is never decoded on the
+ * thread that sent the call. Without this class, that would happen whenever the response arrived before the handler was
+ * registered. A slow application codec could then block a {@code propose} call or a timer.
  */
 public abstract class RemoteResponseHandler implements BiConsumer<byte @Nullable [], @Nullable Throwable> {
     private final Executor elsewhere;
 
     /**
-     * The thread that is currently registering this handler, or null. Needs no synchronization, because only the thread
-     * that wrote the field can find itself in it.
+     * The thread that is currently registering this handler, or null. The field needs no synchronization, because it is
+     * only compared with the current thread, and a stale value never equals a thread that did not write it.
      */
     private @Nullable Thread sender;
 

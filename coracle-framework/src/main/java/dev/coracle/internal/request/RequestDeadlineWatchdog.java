@@ -6,9 +6,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Enforces the deadlines of requests whose last step runs application code, such as a query or a result codec. At that
- * point the node or the transport has already responded and no longer tracks the deadline. One periodic check covers
- * all requests.
+ * Fails requests that miss their deadline while application code, such as a query or a result codec, is running for
+ * them. A separate watchdog is needed because the Raft node and the transport stop tracking a request's deadline once
+ * they have delivered their result. One periodic check covers all requests.
  */
 public final class RequestDeadlineWatchdog {
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -79,7 +79,8 @@ public final class RequestDeadlineWatchdog {
                     },
                     delayNanos);
         } catch (OutOfMemoryError e) {
-            // Let the request continue without deadline enforcement. The next request schedules the check again.
+            // The check could not be scheduled, so let this request continue unwatched. The next request tries to
+            // schedule the check again.
             synchronized (this) {
                 scheduled = false;
             }

@@ -40,8 +40,9 @@ public record RequestTraces(@Nullable RequestObserver observer, String group) {
         }
 
         /**
-         * Ends the trace. If no leader has been recorded, reports the one that the origin knows. This happens for local
-         * reads and for commands that waited in the node for an election.
+         * Ends the trace. If no leader has been recorded for the request, the trace reports the leader that
+         * {@code origin} currently knows. This is the case for local reads, and for commands that were waiting for an
+         * election.
          */
         void end(String outcome, RequestOrigin origin) {
             Member known = hasLeader ? null : origin.leader(RawNode.NONE);

@@ -12,13 +12,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one task to the current leader, and retries until the task's deadline. A try that certainly had no effect is
- * retried: immediately if the leader has changed, otherwise with backoff. A try with an unknown outcome is retried only
- * if the task is idempotent.
+ * Sends one task to the current leader, and retries until the task's deadline. An attempt that is known to have had no
+ * effect is always retried, immediately if the leader has changed and otherwise with backoff. An attempt with an
+ * unknown outcome is retried only if the task is idempotent.
  *
- * <p>An unfinished request is always in exactly one place: in the node, on the network, or parked on its route while it
- * awaits a retry. It moves on through {@link #done}, {@link #failed} or {@link #wake}. Every failure reaches the caller
- * through {@link #end}.
+ * <p>An unfinished request is always in exactly one of three states: it is being processed by the local Raft node, it
+ * is on the network, or it is parked on its route until the next retry. The methods {@link #done}, {@link #failed} and
+ * {@link #wake} move it to the next state. Every failure reaches the caller through {@link #end}.
  */
 public final class RetryingRequest<T extends @Nullable Object>
         implements SessionReply<T>, RequestDeadlineWatchdog.Request {
@@ -32,8 +32,9 @@ public final class RetryingRequest<T extends @Nullable Object>
     private static final int MARGIN_DIVISOR = 20;
 
     /**
-     * The maximum number of retries, about 2 s in total, for a command that the leader's check refuses although an
-     * earlier try may have been applied.
+     * The maximum number of retries for a command that the leader's validation refuses after an earlier attempt ended
+     * with an unknown outcome. The retries try to learn whether that earlier attempt was applied, and take about two
+     * seconds in total.
      */
     private static final int MAX_REFUSALS = 10;
 
@@ -47,12 +48,12 @@ public final class RetryingRequest<T extends @Nullable Object>
     private final long deadlineNanos;
     private final Reply<? super T> reply;
 
-    /** Whether the request is waiting for a retry. Guarded by {@code this}, as is {@link #ended}. */
+    /** Whether the request is waiting for a retry. Guarded by {@code this}. */
     private boolean parked;
 
     /**
-     * Whether the caller has been given the outcome. A response may still arrive afterwards if sending threw an
-     * exception.
+     * Whether the outcome has been reported to the caller. This flag prevents a second report if sending threw an
+     * exception but a response still arrives. Guarded by {@code this}.
      */
     private boolean ended;
 
@@ -67,8 +68,8 @@ public final class RetryingRequest<T extends @Nullable Object>
     private @Nullable Failure lastFailure;
 
     /**
-     * The last failure with an unknown outcome. Once this field is set, only a refusal recorded in the log can prove
-     * that the task had no effect.
+     * The failure of the last attempt whose outcome is unknown, or null if there was none. After such an attempt, a
+     * later refusal does not prove that the task had no effect, unless that refusal is recorded in the log.
      */
     private @Nullable Failure lastUnknown;
 
@@ -172,7 +173,7 @@ public final class RetryingRequest<T extends @Nullable Object>
         try {
             response = TaskCodec.read(bytes, task, written);
         } catch (Throwable e) {
-            // Includes an Error from the codec: nothing else would complete the request.
+            // Handle even an Error from the codec here, because nothing else would complete the request.
             if (route.overruns().exit(this)) {
                 String text =
                         "the request succeeded, but its result cannot be decoded: " + ApplicationCodeGuard.describe(e);
@@ -209,8 +210,9 @@ public final class RetryingRequest<T extends @Nullable Object>
     }
 
     /**
-     * Returns a callback that completes this request, and enforces the deadline until the callback is invoked. This
-     * covers the time in which the result codec runs. An invocation after the deadline is ignored.
+     * Returns a callback that completes this request. Until the callback is invoked, a watchdog enforces the request's
+     * deadline, which protects against a result codec that hangs. If the callback is invoked after the deadline, it
+     * does nothing.
      */
     public Reply<T> watched() {
         route.overruns().enter(this);
@@ -294,11 +296,12 @@ public final class RetryingRequest<T extends @Nullable Object>
             // Retry if a remote node has stopped, but not if the local member or client has.
             case STOPPED -> !route.hasStopped();
             case UNKNOWN, TIMED_OUT -> task.isIdempotent() && !route.hasStopped();
-            // Retry to resolve an earlier unknown outcome, or if this try merely ran out of time.
+            // Retry only if an earlier attempt has an unknown outcome, which a retry can resolve, or if this attempt
+            // failed because its own timeout expired.
             case OVERLOADED, NO_SPACE -> lastUnknown != null || (task.hasTryTimeout() && hasTryEnded());
-            // Retry a refused command if an earlier try has an unknown outcome: the refusal may be temporary, and only
-            // the log can resolve that outcome. Do not retry queries and calls, which may be refused because they have
-            // harmed a leader.
+            // Retry a refused command if an earlier attempt has an unknown outcome, because the refusal may be
+            // temporary, and only a command that reaches the log can reveal that outcome. Never retry a refused query
+            // or call, because it may have been refused for hanging or crashing a leader.
             case COMMAND_REFUSED ->
                 lastUnknown != null && !task.isReadOnly() && !task.isRepeatedAsQuery() && ++refusals <= MAX_REFUSALS;
             case TOO_LARGE, REFUSED_CONFIG, REFUSED_TRANSFER, SNAPSHOT_FAILED -> false;
@@ -310,7 +313,10 @@ public final class RetryingRequest<T extends @Nullable Object>
         return route.nanoTime() - tryDeadlineNanos >= 0;
     }
 
-    /** Marks the request as waiting for a retry, which allows {@link #wake} or {@link #stop} to claim it. */
+    /**
+     * Marks the request as waiting for a retry. From now on, the first call to {@link #wake} retries it, or the first
+     * call to {@link #stop} fails it.
+     */
     synchronized void markParked() {
         parked = true;
     }

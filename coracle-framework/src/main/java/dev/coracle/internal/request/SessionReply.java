@@ -5,9 +5,9 @@ import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A callback for a session command that distinguishes refusals recorded in the log from other failures. An ordinary
- * failure describes only one try. A refusal in the log is stored under the command's sequence number, so it holds for
- * all earlier and later tries.
+ * A callback for a command of a client session. It distinguishes refusals that are recorded in the log from other
+ * failures. An ordinary failure says nothing about other attempts to send the same command. A refusal in the log is
+ * stored under the command's sequence number, so it proves that no earlier or later attempt is applied.
  */
 public interface SessionReply<T extends @Nullable Object> extends Reply<T> {
     /**

@@ -40,8 +40,8 @@ public final class TaskCodec {
     };
 
     /**
-     * Sent in place of a failure kind for a null result that the codec cannot encode. Older versions read it as a
-     * failure with an unknown outcome.
+     * The code that is sent instead of a failure kind when a request succeeded with a null result that the codec cannot
+     * encode. Older versions do not know this code, and report an unknown outcome.
      */
     private static final int NULL_RESULT = 255;
 
@@ -52,8 +52,8 @@ public final class TaskCodec {
     private static final byte REFUSED_BY_LOG = 1;
 
     /**
-     * A third value of the {@code relayed} flag, which asks a follower to forward the request and to include the
-     * leader's ID in its response.
+     * The value of a request's {@code relayed} byte that asks a follower to forward the request, and also to include
+     * the leader's ID in its response. The values 0 and 1 mean no forwarding and plain forwarding.
      */
     private static final int NAMING_RELAY = 2;
 
@@ -130,7 +130,10 @@ public final class TaskCodec {
         return out.toByteArray();
     }
 
-    /** Encodes a result. If the codec throws, encodes a failure that does not claim that the task had no effect. */
+    /**
+     * Encodes the response for a successful task. If the codec throws, the response is instead a failure that tells the
+     * caller that the task may have taken effect.
+     */
     public static <T extends @Nullable Object> byte[] result(LeaderTask<T> task, T result, String group) {
         ByteWriter out = new ByteWriter().bool(true);
         try {

@@ -24,13 +24,17 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class HostedLeaderLocator implements LeaderLocator {
     /**
-     * How long relaying is disabled after a host has gone down. During this time a replica might still forward to that
-     * host as the leader, and the request would end with an unknown outcome. Afterwards relaying is allowed, because
-     * the host may be unreachable only from this sender.
+     * How long replicas are asked not to forward requests after one of the group's hosts has become unreachable. During
+     * this time a replica might still regard that host as the leader, and a request forwarded to it would end with an
+     * unknown outcome. Afterwards forwarding is allowed again, because the host may be unreachable only from this
+     * sender.
      */
     private static final long RELAY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
 
-    /** How long queries may be relayed to a host after a replica has reported that host as the leader. */
+    /**
+     * How long after a replica has named a host as the leader queries may be forwarded to that host through other
+     * replicas.
+     */
     private static final long VOUCHED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private record Vouched(long host, long sinceNanos) {}
@@ -51,8 +55,8 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
     private volatile long leaderHost;
 
     /**
-     * The last host that could not serve this group. While no leader is known, requests go to the next host after this
-     * one.
+     * The ID of the last host that failed to serve this group. While no leader is known, requests go to the host that
+     * follows it in the list of replicas.
      */
     private volatile long avoidedHost;
 
@@ -60,8 +64,8 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
     private volatile Vouched vouched = new Vouched(0, 0);
 
     /**
-     * The most recent {@link MonitoredPeer#heard} future on which a wake-up of the parked requests was registered. Prevents
-     * duplicate registrations.
+     * The last {@link MonitoredPeer#heard} future to which this locator added a callback that retries the waiting
+     * requests. It is remembered so that the callback is not added to the same future twice.
      */
     private volatile @Nullable Object awaited;
 
@@ -127,8 +131,8 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
         }
         CompletableFuture<?> heard = peer.heard();
         if (!heard.isDone() && !attempt.task().isIdempotent() && !peer.isLocal()) {
-            // Hold back a non-idempotent request until the host has responded once. If the host were unresponsive, the
-            // request could not safely be resent elsewhere.
+            // Delay a non-idempotent request until the host has responded at least once. If it were sent to an
+            // unresponsive host, its outcome would be unknown, and it could not be retried elsewhere.
             park(attempt, peer.address + " has not answered yet");
             Object sign = heard;
             if (!sign.equals(awaited)) {
@@ -137,9 +141,9 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
             }
             return null;
         }
-        // Send queries directly where possible. Only the replica that runs a query knows whether the query hangs, and a
-        // relay would hide that replica. Relay a query only if another replica has just confirmed a leader that this
-        // sender cannot reach.
+        // Send a query directly to the leader where possible, so that this sender can ask that replica whether the
+        // query hangs. Let a follower forward the query only if this sender cannot reach the leader, and a replica has
+        // just confirmed that leader.
         boolean direct = attempt.task().isRepeatedAsQuery() && (host == leader || !isVouched(leader, nowNanos));
         return toHost(host, peer, row, !direct && mayRelay(row.replicas(), nowNanos));
     }

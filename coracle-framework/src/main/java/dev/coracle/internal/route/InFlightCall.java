@@ -16,14 +16,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One try of a request: a single call to one member. The call gets all of the request's remaining time, and is
- * abandoned earlier only if {@link UnansweredCallPolicy} says so. A shorter timeout could expire on a busy leader, which would
- * report an overload, and overloads are not retried.
+ * One attempt of a request: a single call to one member. The call's timeout is all of the request's remaining time, and
+ * {@link UnansweredCallPolicy} decides whether to abandon the call earlier. A shorter timeout is not used because a
+ * busy leader reports an expired timeout as an overload, which is not retried.
  */
 final class InFlightCall extends PendingCalls.Call {
     /**
-     * How long a member's report of a slow query stays relevant. If an identical query is sent within this time, the
-     * member may still be running the slow one.
+     * How long a member's report of a slow query is considered current. An identical query that is sent within this
+     * time is treated as slow too, because the member may still be running the first one.
      */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -86,7 +86,7 @@ final class InFlightCall extends PendingCalls.Call {
         }
         LeaderTask<?> task = attempt.task();
         long leftNanos = attempt.deadlineNanos() - sentNanos;
-        // If relaying is off, a deposed leader of any version responds with NOT_LEADER immediately.
+        // If forwarding is disabled, a former leader of any version responds with NOT_LEADER immediately.
         boolean relays = destination.relays();
         attempt.onLeader(destination.leader());
         CompletableFuture<byte[]> call = target.equals(peer.root())
@@ -135,8 +135,8 @@ final class InFlightCall extends PendingCalls.Call {
             }
             destination.onSuccess(wrapper == null ? RawNode.NONE : wrapper.leader());
         } else if (destination.relays() && failure.kind() == Failure.Kind.UNKNOWN) {
-            // The relay's own call to the leader failed. Suspect the leader that the relay reports, which may be newer
-            // than the one known here.
+            // The follower could not reach the leader, so the leader may have failed because of this request. Blame the
+            // leader that the follower names, which may be newer than the one known here.
             onFailure(failure, Suspect.leader(destination.leaderOf(failure.leader())));
             return;
         } else {
@@ -177,8 +177,8 @@ final class InFlightCall extends PendingCalls.Call {
     // ---- calls without a response
 
     /**
-     * Returns whether the response is late enough to check on. A long poll is not overdue while its destination is
-     * still the current, reachable leader.
+     * Returns whether this call has waited so long that the timer should decide whether to keep waiting. A long poll is
+     * expected to wait, so it is not overdue while its destination is still the reachable leader.
      */
     boolean isOverdue(long nowNanos) {
         return isExpired(nowNanos)
@@ -230,8 +230,8 @@ final class InFlightCall extends PendingCalls.Call {
     }
 
     /**
-     * Returns whether the member has recently reported this query as slow. A query that crashes its process immediately
-     * is never reported.
+     * Returns whether the target member has recently reported that it is busy with this query. The result is false for
+     * a query that crashed the member before it could be reported.
      */
     private boolean isSlow() {
         TargetMember.Report report = target.report;
@@ -261,8 +261,9 @@ final class InFlightCall extends PendingCalls.Call {
     }
 
     /**
-     * Returns the member to blame for a lost query. A failed relay is blamed itself, because it may have been elected
-     * in the meantime and run the query.
+     * Returns the member that may have crashed or hung while running this query. Normally this is the leader. If the
+     * query was sent through a follower and that follower has failed, the follower is returned, because it may have
+     * become the leader and run the query itself.
      */
     private Suspect suspect(Contact contact) {
         return destination.relays() && contact != Contact.RELAYS

@@ -13,9 +13,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Monitors a process to which requests are sent, on behalf of all of that process's groups. While the peer is in use,
- * the sender's timer checks its pending calls, and pings the peer if none gets a response. No group sends requests to a
- * peer that is marked as down.
+ * Monitors whether a remote process is responsive. One instance serves all groups that send requests to that process.
+ * While the peer is in use, a timer checks its pending calls at a fixed interval, called a tick, and pings the peer if
+ * no call gets a response. No requests are sent to a peer that is marked as down.
  */
 public final class MonitoredPeer {
     public static final long TICK_NANOS = StaggeredCalls.STEP_NANOS;
@@ -33,8 +33,9 @@ public final class MonitoredPeer {
     public static final int REFRESH_TICKS = 50;
 
     /**
-     * The time without a tick after which the next request restarts monitoring. Each tick schedules the next one, so an
-     * {@code OutOfMemoryError} can stop the ticks.
+     * The time without a timer tick after which monitoring is assumed to have died, and is restarted by the next
+     * request. Monitoring can die because each tick schedules the next one, which can fail with an
+     * {@code OutOfMemoryError}.
      */
     private static final long UNWATCHED_NANOS = 10 * TICK_NANOS;
 
@@ -57,8 +58,8 @@ public final class MonitoredPeer {
     private final Consumer<MemberList> onPing;
 
     /**
-     * A token that identifies the current sequence of ticks, or null while the peer is not monitored. Written while
-     * holding {@code this}, and read after a call is added to the pending set.
+     * A token that identifies the current run of the monitoring timer, or null while the peer is not monitored. A timer
+     * task that has a different token is obsolete. Written only while holding the lock on {@code this}.
      */
     private volatile @Nullable Object chain;
 
@@ -168,8 +169,8 @@ public final class MonitoredPeer {
     }
 
     void onError(Throwable error) {
-        // An OVERLOADED error shows that the peer is alive, unless calls are overdue: then it may come from the
-        // sender's own limit.
+        // Treat an OVERLOADED error as a sign of life only if no calls are overdue. Overdue calls may have exhausted
+        // this sender's own limit, which causes the same error.
         if (!hasOverdueTries && RpcCalls.is(CallException.Kind.OVERLOADED, error)) {
             markAlive();
         }
@@ -266,7 +267,8 @@ public final class MonitoredPeer {
             return false;
         }
         peers.onWatched(this, false);
-        // Reset the state: an unmonitored peer may have recovered, so the next request is allowed to try it.
+        // Mark the peer as up when monitoring ends, because nothing would notice its recovery. The next request can
+        // then try the peer again.
         silentTicks = 0;
         down = false;
         return true;

@@ -23,7 +23,8 @@ final class PendingCalls<T extends PendingCalls.Call> {
 
     /** A call that stores its own page and slot, so that it can be removed in constant time. */
     abstract static class Call extends RemoteResponseHandler {
-        // These fields are written before the call is stored in its slot. That volatile write publishes them.
+        // These fields need no synchronization, because they are written before the volatile write that stores the call
+        // in its slot.
         private @Nullable Page<?> page;
         private int slot;
 

@@ -30,7 +30,10 @@ public final class RemoteRoute extends LeaderRoute {
     final ResultDecoder results;
     final Limit limit;
 
-    /** For each query, the first member that received the query and failed without responding. */
+    /**
+     * For each pending query, the first member that received the query and then failed without responding. The query
+     * may have crashed that member.
+     */
     final Map<RetryingRequest<?>, InFlightCall.Suspect> lostAt = Collections.synchronizedMap(new WeakHashMap<>());
 
     /**
@@ -94,8 +97,8 @@ public final class RemoteRoute extends LeaderRoute {
         }
         long clusterId = destination.target().peer.clusterId;
         if (attempt.hasUnknownOutcome() && unknownIn.getOrDefault(attempt, clusterId) != clusterId) {
-            // Do not retry in a different cluster. The caller sees an unknown outcome, because an earlier try may have
-            // been applied.
+            // Do not retry, because the restored cluster cannot tell whether the old one applied an earlier attempt.
+            // The caller sees an unknown outcome.
             attempt.failed(ReplyCallbacks.refused(
                     "the cluster that may have applied the request was replaced by a restored one"));
         } else if (limit.calls.tryTake(Limit.CALL_UNITS)) {
@@ -108,7 +111,10 @@ public final class RemoteRoute extends LeaderRoute {
         }
     }
 
-    /** Fails the requests that are not on the network, after a client was closed. */
+    /**
+     * Fails the requests that are waiting for a retry or decoding their result. Called after the client has been
+     * closed.
+     */
     public void close() {
         parked().stopAll(notRunning());
         overruns().check();
