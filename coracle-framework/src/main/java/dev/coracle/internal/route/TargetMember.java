@@ -19,8 +19,8 @@ public final class TargetMember {
     private final SenderContext sender;
 
     /**
-     * The member's latest status. Null before the first status arrives, and after the query that the status reported as
-     * slow has completed.
+     * The latest status that the member has reported, or null if there is none. The status is discarded when the query
+     * that it reported as slow completes.
      */
     volatile @Nullable Report report;
 
@@ -39,8 +39,8 @@ public final class TargetMember {
     }
 
     /**
-     * Asks the member for its leader and its slow query, unless such a request is already in progress. Must be called
-     * on the timer thread.
+     * Requests the member's status, which names its current leader and any slow query that it is running. Does nothing
+     * if such a request is already in progress. Must be called on the timer thread.
      */
     void ask() {
         long nowNanos = sender.clock().nanoTime();

@@ -18,11 +18,11 @@ final class UnansweredCallPolicy {
 
     /** The known state of the member to which the call was sent. */
     enum Contact {
-        /** The member responds to pings and may still start the query. */
+        /** The member responds to pings and still reports itself as the leader, so it may yet run the query. */
         LEADS,
         /**
-         * The member responds to pings, but either is no longer the leader and starts no more queries, or runs a
-         * version too old to report slow queries.
+         * The member responds to pings, but is no longer the leader, and so will not start any more queries. This state
+         * is also used for a member whose version is too old to report slow queries.
          */
         DEPOSED,
         /** The member responds to pings, but only relays the call, so the state of the leader is unknown. */
@@ -43,10 +43,10 @@ final class UnansweredCallPolicy {
     private UnansweredCallPolicy() {}
 
     /**
-     * Decides what to do with a call that has no response.
+     * Decides what to do with a call that has had no response.
      *
      * @param replaced whether a different leader is now known
-     * @param mayBeLost whether a query may be retried if this leader failed while processing it
+     * @param mayBeLost whether a query may be retried on another leader even though it may have crashed this one
      */
     static Verdict decide(Request request, Contact contact, boolean replaced, boolean mayBeLost) {
         boolean broken = contact == Contact.BROKEN;

@@ -8,8 +8,8 @@ public enum CallKind {
     IDENTIFY(1, Role.MEMBER, Purpose.OPERATION),
 
     /**
-     * Confirms that a member ID may be used with an incarnation (the ID of a data directory). The response is sent once
-     * the confirmation is durable, and may include the receiver's ID.
+     * Asks the receiver to confirm that a member ID belongs to a given data directory ID (incarnation). The receiver
+     * responds once it has durably recorded the pair.
      */
     CONFIRM_IDENTITY(2, Role.MEMBER, Purpose.OPERATION),
 
@@ -22,7 +22,7 @@ public enum CallKind {
     /** Replicates a command. */
     PROPOSE(5, Role.CLIENT, Purpose.COMMAND),
 
-    /** Records a member's address and incarnation. */
+    /** Records a member's address and data directory ID in the Raft log. */
     ANNOUNCE(6, Role.MEMBER, Purpose.MEMBER_CHANGE),
 
     /** Removes a member. */
@@ -50,8 +50,8 @@ public enum CallKind {
     DIALECT(14, Role.CLIENT, Purpose.OPERATION),
 
     /**
-     * Returns the {@code Joiner} record of a node that will request its own promotion to voter. Not supported by older
-     * versions, which must be added as voters immediately.
+     * Asks a joining node for its {@code JoiningNodeInfo}. A node that supports this call joins as a learner and
+     * requests its own promotion. Older versions do not support it, and are added as voters immediately.
      */
     IDENTIFY_JOINER(15, Role.MEMBER, Purpose.OPERATION),
 
@@ -83,31 +83,35 @@ public enum CallKind {
     SNAPSHOT(23, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
-     * Returns the schema ({@code Shape}) of the leader's results. Sent by a caller that has received a result with
-     * fields that it does not know.
+     * Returns the {@code CodecSchema} of the leader's results. A caller requests it after receiving a result with
+     * fields that the caller does not know.
      */
     RESULT_SHAPE(24, Role.CLIENT, Purpose.PRECONDITION),
     /**
-     * Prepares the receiver for a comparison of the members' states, or returns the receiver's progress and the digest
-     * of its state.
+     * Performs a step of a verification, which compares the members' states. The request either prepares the receiver
+     * for the verification, or asks for the receiver's progress and the digest of its state.
      */
     DIGEST(40, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
-     * Tests whether the receiver can pin its state for a verification and start to serialize it. The call is refused
-     * only if no application code has run yet.
+     * Tests whether the receiver's state machine can capture its state and start to serialize it, before a verification
+     * makes all members do so. If the call is refused, no application code has run.
      */
     TRY_PIN(41, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Returns the receiver's version. The request can also make the receiver rule out a rollback to older versions. */
+    /**
+     * Returns the receiver's version. The request may also ask the receiver to record a minimum version in its data
+     * directory, which prevents a later rollback below that version.
+     */
     VERSION(50, Role.MEMBER, Purpose.OPERATION),
 
     /** Raises the minimum version that the cluster requires of its members. */
     REQUIRE_VERSION(51, Role.CLIENT, Purpose.PRECONDITION),
 
     /**
-     * Returns whether the receiver has no data yet or is already a member. The request holds one flag, which says
-     * whether an empty receiver's response may be used to decide to bootstrap a cluster.
+     * Asks whether the receiver's data directory is empty, or already belongs to a cluster. Used while bootstrapping. A
+     * flag in the request says whether this is the final check, after which the caller may bootstrap a cluster that
+     * includes the receiver.
      */
     PRESENCE(60, Role.MEMBER, Purpose.OPERATION),
 
@@ -118,8 +122,8 @@ public enum CallKind {
     HOST_STATUS(71, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
-     * Balances the groups' leaders across the hosts, and returns the number of leaders moved. A flag restricts the call
-     * to the assigned groups that the receiver leads.
+     * Balances the groups' leaders across the hosts, and returns the number of leaders moved. If a flag in the request
+     * is set, the call covers only groups that the receiver leads and that run on a subset of the hosts.
      */
     BALANCE_LEADERS(72, Role.ADMINISTRATOR, Purpose.OPERATION),
 
@@ -157,8 +161,8 @@ public enum CallKind {
     TIME(83, Role.MEMBER, Purpose.OPERATION),
 
     /**
-     * Waits like {@link #AWAIT_APPLIED}, and then returns the point from which the receiver's effects have matched
-     * those recorded in the log. See {@code EffectMismatchPoller}.
+     * Waits until the receiver has applied a given log index. The response is the index since which the receiver's
+     * effects (events, messages and timers) have matched the digests in the log. See {@code EffectMismatchPoller}.
      */
     AGREEMENT(86, Role.MEMBER, Purpose.OPERATION),
 
@@ -201,7 +205,10 @@ public enum CallKind {
     /** Queries the state of a group's effects. See {@code EffectQueryTask}. */
     INQUIRE_EFFECTS(110, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Finds or accepts gaps in the message sequences between all groups, and returns a {@code GapReport}. */
+    /**
+     * Reports the messages between groups that are missing from their sequence, for example after a restore, or accepts
+     * their loss. The response is a {@code GapReport}.
+     */
     GAPS(111, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
@@ -305,8 +312,8 @@ public enum CallKind {
     }
 
     /**
-     * Returns whether a replica that is being moved redirects this call to another replica. The moving replica might
-     * stop before it learns the call's outcome.
+     * Returns whether this call should go to another replica if the receiving replica is being moved away. Such a
+     * replica might stop before it learns the call's outcome.
      */
     public boolean needsSettledReplica() {
         return purpose == Purpose.COMMAND || purpose == Purpose.STATE_ACCESS;

@@ -10,7 +10,8 @@ import java.util.List;
 /**
  * The response to {@link CallKind#LOCATE}, which lists the requested groups that the host found in its catalogue.
  *
- * @param complete whether the groups that are not listed certainly did not exist when the request arrived
+ * @param complete whether the host's catalogue was up to date. If so, a requested group that is missing from
+ *     {@code found} did not exist when the request arrived
  */
 public record GroupLocations(List<Location> found, boolean complete) {
     /** The maximum number of group names in one request. */

@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Detects a member that hangs in application code while pinning its state for a snapshot. Backups and verifications run
- * this check first, because the same code would hang on other members too, and each retry would disable one more
- * member.
+ * Detects a member whose state machine hangs while it captures (pins) its state for a snapshot. Backups and
+ * verifications run this check before they start. Otherwise they would run the same application code on other members,
+ * and make those hang too.
  */
 public final class HangingPinDetector {
     private static final long MAX_PATIENCE_NANOS = Duration.ofSeconds(10).toNanos();
@@ -32,7 +32,8 @@ public final class HangingPinDetector {
     /**
      * Creates a detector for one cluster.
      *
-     * @param patienceNanos how long a member may take to pin its state before it counts as hanging
+     * @param patienceNanos how long a state machine may take to capture its state for a snapshot before it is
+     *     considered to hang
      */
     public HangingPinDetector(Caller caller, long clusterId, ObjLongConsumer<Runnable> scheduler, long patienceNanos) {
         this.caller = caller;
@@ -50,8 +51,9 @@ public final class HangingPinDetector {
     }
 
     /**
-     * Polls the members for one that hangs while pinning its state. The future completes with that member, or with an
-     * empty result as soon as no member is pinning. Unresponsive members are ignored.
+     * Polls the members for one whose state machine hangs while capturing its state for a snapshot. The future
+     * completes with that member, or with an empty result as soon as no member is capturing its state. Unresponsive
+     * members are ignored.
      */
     public CompletableFuture<Optional<Member>> find(List<Member> members) {
         CompletableFuture<Optional<Member>> found = new CompletableFuture<>();

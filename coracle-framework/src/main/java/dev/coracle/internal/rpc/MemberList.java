@@ -14,14 +14,15 @@ import java.util.zip.CRC32C;
  * The response to {@link CallKind#MEMBERS}: the cluster's members, its leader, and the responding member's status.
  *
  * @param leader the leader's ID, or {@link RawNode#NONE} if unknown
- * @param cluster the cluster's ID and name, or {@link ClusterIdentity#UNKNOWN} from older members, which do not send
- *     them
- * @param wrapsResults whether the member's result codec is {@code Codec.nullable}; older members do not send this flag
- * @param kind the kind of application that the member runs; empty from older members, which also omit the remaining
- *     fields
- * @param term the member's term, or 0
- * @param slowQuery the {@link #fingerprint} of a query that keeps the member's state machine busy, or 0
- * @param pinning whether the member is waiting for the application to pin its state
+ * @param cluster the cluster's ID and name, or {@link ClusterIdentity#UNKNOWN} if the member's version is too old to
+ *     send them
+ * @param wrapsResults whether the member's result codec is {@code Codec.nullable}. Older versions do not send this flag
+ * @param kind the kind of application that the member runs. Older versions send neither this field nor the following
+ *     ones, and the kind is then empty
+ * @param term the member's term, or 0 if it was not sent
+ * @param slowQuery the {@link #fingerprint} of a slow query that the member's state machine is running, or 0 if there
+ *     is none
+ * @param pinning whether the member's state machine is currently capturing its state for a snapshot
  */
 public record MemberList(
         long leader,

@@ -138,7 +138,8 @@ public final class RpcCalls {
 
     private static int rank(Throwable error) {
         if (!(cause(error) instanceof CallException call)) {
-            // Either the address is invalid, or a member has responded.
+            // An IllegalArgumentException means an invalid address. Any other error means that a member has responded,
+            // which is more informative.
             return cause(error) instanceof IllegalArgumentException ? 0 : 5;
         }
         if (isLinkageFailure(call)) {
@@ -155,7 +156,7 @@ public final class RpcCalls {
         };
     }
 
-    /** Converts a call's error to a failure, whose certainty says whether the request may have taken effect. */
+    /** Converts a call's error to a {@link Failure}, which also says whether the request may have taken effect. */
     public static Failure failure(Throwable error, long leader) {
         Throwable cause = cause(error);
         String text = cause.getMessage() == null ? cause.toString() : cause.getMessage();

@@ -9,13 +9,13 @@ import dev.coracle.internal.bytes.ByteWriter;
  * A version, which describes either the formats that a member can read, or the formats that a command requires every
  * member to read.
  *
- * <p>Release 86047c16 has no separate flag for disk-based state machines. It encodes "level 3, on disk" as 4, and would
- * interpret every higher number as on disk too. Level 4 is therefore skipped, and this class has two encodings. A
- * <em>statement</em> is a member's report of its own version, which that release may read at any time. A
- * <em>requirement</em> is the cluster's minimum version, which from level 5 on is stored only after that release has
- * left the cluster.
+ * <p>Release 86047c16 has no separate flag for disk-based state machines. It encodes "level 3, on disk" as level 4, and
+ * would take every higher level to mean "on disk" too. Level 4 is therefore skipped, and this class has two encodings.
+ * A member reports its own version in an encoding whose first part that release can read. The cluster's minimum version
+ * is stored in an encoding that, from level 5 on, that release cannot read. This is safe because such a minimum is set
+ * only after that release has left the cluster.
  *
- * @param level Coracle's format version, which increases with each release that adds a format; never 4
+ * @param level Coracle's format version, which increases with each release that adds a format, and is never 4
  * @param onDisk whether the state machine is disk-based, and can therefore read checkpoints
  * @param application the application's version, or 0 if it sets none
  */
@@ -58,7 +58,10 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
      */
     public static final CompatibilityVersion RECORDED_EFFECTS = new CompatibilityVersion(8, false, 0);
 
-    /** The version that normalizes the effects of each command before their digest, and that guards new formats of entities. */
+    /**
+     * The minimum version for normalizing the effects of each command before their digest is computed. The newer
+     * storage formats of entities also require this version.
+     */
     public static final CompatibilityVersion NORMALIZED_EFFECTS = new CompatibilityVersion(9, false, 0);
 
     /**
@@ -113,20 +116,24 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Returns whether this version is encoded with a separate disk flag when it is required. Release 86047c16 cannot
-     * read that encoding.
+     * Returns whether this version, when stored as a cluster's minimum version, is encoded with a separate flag for
+     * disk-based state machines. Release 86047c16 cannot read that encoding.
      */
     public boolean isFlagged() {
         return level >= FLAGGED_LEVEL;
     }
 
-    /** Returns the level number as it is encoded in a version requirement. */
+    /**
+     * Returns the format level as it is encoded in a cluster's minimum version. This is the plain level, except that 4
+     * stands for a disk-based state machine at a level that has no separate disk flag.
+     */
     public int number() {
         return onDisk && !isFlagged() ? STATED_ON_DISK : level;
     }
 
     /**
-     * Returns the level number for the first part of a member's version report, which never claims more than level 3.
+     * Returns the format level as it is reported to members of release 86047c16, which know no level above 3. The
+     * result is 4 for a disk-based state machine, and otherwise at most 3.
      */
     public int statedNumber() {
         return onDisk ? STATED_ON_DISK : Math.min(level, STATED_LEVEL);
@@ -139,8 +146,9 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Reads a version requirement, or the first part of a member's version report. The disk flag may be missing,
-     * because an older member drops it when relaying a requirement.
+     * Reads a cluster's minimum version, or the backward-compatible first part of a member's version report. The flag
+     * for disk-based state machines is optional, because a member of an older release drops it when it forwards the
+     * data.
      */
     public static CompatibilityVersion read(ByteReader in) throws MalformedException {
         CompatibilityVersion version = new CompatibilityVersion(in.int32("level"), in.int32("application"));
@@ -150,7 +158,10 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
                 : version;
     }
 
-    /** Writes the first part of a member's version report, which release 86047c16 can read. */
+    /**
+     * Writes the first part of a member's version report, in the older encoding that release 86047c16 can read.
+     * {@link #writeLevel} writes the second part.
+     */
     public ByteWriter writeStated(ByteWriter out) {
         return out.int32(statedNumber()).int32(application);
     }
@@ -176,7 +187,10 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
         return new CompatibilityVersion(stated, in.int8("onDisk") != 0, application);
     }
 
-    /** Describes, for an error message, the respect in which this version falls short of {@code needed}. */
+    /**
+     * Returns a phrase for error messages that describes why this version does not satisfy {@code needed}, such as "its
+     * state machine on the heap".
+     */
     public String shortOf(CompatibilityVersion needed) {
         if (needed.hasCheckpointsUnlike(this)) {
             return "its state machine on the heap";

@@ -4,8 +4,8 @@ import dev.coracle.node.NodeConfig;
 import dev.coracle.node.transport.ByteBudget;
 
 /**
- * One group's share of the memory limits and the tick schedule that it has in common with the other groups in its
- * process.
+ * One group's share of the resources that all groups in a process use together: the memory limits, and the schedule of
+ * Raft ticks.
  */
 public interface GroupBudgets {
     /**

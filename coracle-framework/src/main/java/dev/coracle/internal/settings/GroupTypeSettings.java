@@ -34,8 +34,9 @@ public record GroupTypeSettings<C, R extends @Nullable Object, S extends StateMa
     public record Parts<C, S>(S machine, Object service, Consumer<C> check) {}
 
     /**
-     * Returns a copy that uses the {@code addsNoEffects} predicate of the type that the host declared. A host's own
-     * client needs this, because its commands may reach the leader without being decoded and checked there.
+     * Returns a copy of these settings with the {@code addsNoEffects} predicate of {@code declared}, the group type as
+     * the host declared it. A client that runs inside a host must evaluate the host's predicate itself, because the
+     * leader may not decode and check that client's commands again.
      */
     @SuppressWarnings("unchecked") // Types with the same name are assumed to have the same command class.
     public GroupTypeSettings<C, R, S> withAddsNoEffectsOf(GroupTypeSettings<?, ?, ?> declared) {

@@ -12,15 +12,15 @@ import java.util.SplittableRandom;
 /** The memory budgets that a host's groups share, and the offsets at which the groups tick. Thread-safe. */
 public final class HostBudgets {
     /**
-     * The number of offsets within a tick interval at which a host's groups tick. Groups with the same offset are
-     * processed together and share network frames. With only one offset, two hosts whose ticks happen to coincide would
-     * cause split votes in many groups simultaneously.
+     * The number of different offsets within a tick interval at which a host's groups tick. The number is small because
+     * groups with the same offset are processed together and share network frames. It is greater than one because two
+     * hosts that happened to tick at the same moment would otherwise cause split votes in many groups at once.
      */
     private static final int PHASES = 2;
 
     /**
-     * The upper bound of the default limit on pending requests. It is four times the default for a standalone member,
-     * because one group may use only a quarter.
+     * The upper bound of a host's default limit on the bytes of pending requests. It is four times the default for a
+     * standalone member, because a single group may use only a quarter of the host's limit.
      */
     private static final long MAX_DEFAULT_PENDING_BYTES = 256 << 20;
 

@@ -35,7 +35,10 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
         implements Cloneable {
     /** How a process with an empty data directory becomes a member: by bootstrapping a cluster or by joining one. */
     public sealed interface Mode {
-        /** Creates a single-member cluster, unless a node at one of these addresses already has a cluster. */
+        /**
+         * Creates a single-member cluster, unless a node at one of the {@code companions} addresses already belongs to
+         * a cluster.
+         */
         record Create(List<String> companions) implements Mode {}
 
         /** Joins an existing cluster. */
@@ -81,8 +84,8 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public @Nullable Codec<?> stateCodec;
 
     /**
-     * Additional codecs whose schemas are checked for incompatible changes, by role. Immutable, since copies of the
-     * settings share the map.
+     * Additional codecs whose schemas are checked for incompatible changes, keyed by a name that describes their
+     * purpose. The map is immutable, because copies of the settings share it.
      */
     public Map<String, Codec<?>> namedCodecs = Map.of();
 
@@ -123,8 +126,8 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public String clusterName = "default";
 
     /**
-     * The kind of application that the member runs; see {@link ClusterKinds}. At startup, the application name that is
-     * recorded in the data directory is added.
+     * The kind of application that the member runs; see {@link ClusterKinds}. If the data directory records a more
+     * specific kind that includes the application's name, that kind replaces this value at startup.
      */
     public String kind = ClusterKinds.APPLICATION;
 
@@ -177,7 +180,10 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
 
     public boolean requireData;
 
-    /** The ID of a cluster whose calls do not prevent this member from bootstrapping its own cluster, or 0 for none. */
+    /**
+     * The ID of an unrelated cluster to ignore, or 0 for none. Normally, a call from another cluster that expects a
+     * member at this address prevents this member from bootstrapping or running its own cluster.
+     */
     public long ignoreCluster;
 
     public List<ClusterEntryId> skippedEntries = List.of();
@@ -198,8 +204,8 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public int effectsSince;
 
     /**
-     * The memory limit that applies separately to pending events and messages, to timers, and to idempotency keys. 0
-     * selects a share of the heap.
+     * The memory limit for effects, or 0 to use a share of the heap. The limit applies separately to each of three
+     * categories: pending events and messages, timers, and idempotency keys.
      */
     public long maxEffectBytes;
 
@@ -208,9 +214,10 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     /** The number of replicas for each group of a type, or 0 for a replica on every host. */
     public int replicas;
 
-    /** The host's zone, or empty for none. The next field is the zone in which the host prefers leaders to run. */
+    /** The zone in which this host runs, or empty for none. */
     public String zone = "";
 
+    /** The zone in which this host prefers leaders to run, or empty for none. */
     public String leaderZone = "";
 
     public Duration keepKeys = Duration.ofMinutes(10);

@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Records the builder calls for settings that the store overrides. The store sets each of them once, after the
- * application, so a setting that appears twice was also set by the application, to no effect.
+ * Records which builder settings have been set, among those that the key-value store overrides. The store sets each of
+ * these once, after the application has configured the builder. A setting that is recorded twice was therefore also set
+ * by the application, whose value has no effect.
  */
 public record StoreOverrides(List<String> calls) {
     public static final StoreOverrides NONE = new StoreOverrides(List.of());

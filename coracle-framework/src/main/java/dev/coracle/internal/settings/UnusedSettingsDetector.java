@@ -7,8 +7,8 @@ import java.util.List;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds builder settings that have no effect. They cause a warning rather than an error, because existing programs
- * start with them.
+ * Finds builder settings that have no effect. Such settings cause only a warning, because an error would break existing
+ * programs that set them.
  */
 public final class UnusedSettingsDetector {
     private final MemberConfiguration<?, ?, ?> host;
@@ -21,8 +21,8 @@ public final class UnusedSettingsDetector {
     }
 
     /**
-     * Records which of the host's settings a replica uses, and returns the replica's settings. At startup, a host
-     * creates one replica for each declaration.
+     * Records which of the host's settings the given replica makes use of, so that the unused ones can be reported
+     * later. Returns its argument.
      */
     public MemberConfiguration<?, ?, ?> note(MemberConfiguration<?, ?, ?> replica) {
         if (replica.hasEffects()) {

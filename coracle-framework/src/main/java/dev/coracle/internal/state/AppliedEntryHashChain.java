@@ -11,12 +11,14 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A rolling hash over everything applied: the index, term and data of each non-empty entry, and each configuration
- * change. Members that applied the same entries have the same hash at the same index. Once two hashes differ they stay
- * different, unless one member restores the other's snapshot.
+ * A rolling hash over all applied log entries, which is used to detect members that have applied different entries. The
+ * hash covers the index, term and data of each non-empty entry, and each configuration change. Members that applied the
+ * same entries have the same hash at the same index. Once two members' hashes differ they stay different, unless one
+ * restores the other's snapshot.
  *
- * <p>Only the applier thread adds. Any thread may read the hash at the last {@link #HISTORY_SIZE} indexes, or at a
- * watched one. An index that adds nothing, such as an empty entry's, has the hash of the previous index.
+ * <p>Only the applier thread adds entries. Any thread may read the hash at one of the last {@link #HISTORY_SIZE}
+ * indexes, or at an index that was registered with {@link #watch}. The hash at an empty entry equals the hash at the
+ * previous index.
  */
 public final class AppliedEntryHashChain {
     /** The number of recent indexes whose hashes are kept, at eight bytes each. */
@@ -30,10 +32,10 @@ public final class AppliedEntryHashChain {
     private static final int SKIPPED_ENTRY = 4;
 
     /**
-     * The value of the rolling hash at one index.
+     * The value of the rolling hash at one log index.
      *
-     * @param origin the index at which hashing started: 0, or that of a restored snapshot that had no hash; hashes with
-     *     different origins cannot be compared
+     * @param origin the log index at which hashing started. This is 0, unless the member restored a snapshot that had
+     *     no hash. Hashes with different origins cannot be compared
      * @param index the last index that was hashed
      * @param hash the hash at that index
      */
@@ -63,12 +65,15 @@ public final class AppliedEntryHashChain {
      */
     private volatile AtomicLongArray recent = new AtomicLongArray(INITIAL_HISTORY_SIZE);
 
-    /** The latest hash. Written before {@link #index}, which publishes it. */
+    /**
+     * The latest hash. It needs no synchronization, because it is written before {@link #index}, whose write makes it
+     * visible to other threads.
+     */
     private int hash;
 
     private final AtomicLong index = new AtomicLong();
 
-    /** The lowest index with a known hash, and the chain's origin. */
+    /** The earliest point of the hash chain that is known, which also records the index at which hashing started. */
     private volatile Point first = Point.BEGIN;
 
     /** A sequence lock: incremented before and after a restore, so it is odd during one. */
@@ -83,8 +88,8 @@ public final class AppliedEntryHashChain {
     private volatile @Nullable Point watchedPoint;
 
     /**
-     * A leader's hash with a different origin, which this chain adopts when it reaches that hash's index. Null if there
-     * is none.
+     * A hash from the leader that cannot be compared with this member's, because the two started hashing at different
+     * indexes. This chain continues from the leader's hash when it reaches that hash's index. Null if there is none.
      */
     private volatile @Nullable Point successor;
 
@@ -104,8 +109,10 @@ public final class AppliedEntryHashChain {
     }
 
     /**
-     * Adds an entry that is applied while {@link ClientSessionTable#isExpiryUncertain}. Members whose codecs failed the same way
-     * keep equal hashes; a member whose codec alone failed is detected as diverged. Applier thread only.
+     * Adds an entry to the hash with a special marker, because other members may have expired different client sessions
+     * and so may apply the entry differently. See {@link ClientSessionTable#isExpiryUncertain}. If only some members
+     * are in this situation, their hashes differ from the others', and they are detected as diverged. Must be called on
+     * the applier thread.
      */
     void addUncertain(long newIndex, long term, byte[] data) {
         add(newIndex, term, UNCERTAIN_ENTRY, data);
@@ -161,8 +168,8 @@ public final class AppliedEntryHashChain {
     }
 
     /**
-     * Saves the current hash as the chain moves past the watched index. Saves nothing if the watch was set too late,
-     * and preserves a later watch that was set concurrently.
+     * Saves the current hash as the hash at the watched index {@code target}, just before the chain moves past that
+     * index. Saves nothing if the chain has already passed it.
      */
     private void saveWatched(long target) {
         if (index() <= target) {
@@ -199,7 +206,10 @@ public final class AppliedEntryHashChain {
         restoreSequence.incrementAndGet();
     }
 
-    /** Returns how often the chain has been reset. Each reset invalidates earlier comparisons. */
+    /**
+     * Returns how many times the hash chain has been reset. Comparisons with other members' hashes from before a reset
+     * are no longer valid.
+     */
     int restores() {
         return restoreSequence.get() / 2;
     }
@@ -221,7 +231,8 @@ public final class AppliedEntryHashChain {
         for (long i = target; i >= Math.max(begin.index, end - HISTORY_SIZE + 1) && i > 0; i--) {
             long slot = ring.getAcquire(position(ring, i));
             if ((int) (slot >>> 32) == (int) i) {
-                // This slot, or one between it and the target, may have been overwritten concurrently.
+                // Check that the applier thread has not overwritten the slots in the meantime, by restoring a snapshot
+                // or by wrapping around the ring buffer.
                 boolean valid = restoreSequence.get() == sequence && i > index() - HISTORY_SIZE;
                 return valid ? new Point(begin.origin, target, (int) slot) : null;
             }
@@ -234,7 +245,10 @@ public final class AppliedEntryHashChain {
         watchedIndex.set(target);
     }
 
-    /** Adopts a leader's chain with a different origin, once this chain reaches the given point. Thread-safe. */
+    /**
+     * Makes this chain continue from the leader's hash once it reaches that hash's index. Used when the two members
+     * started hashing at different indexes, so that their hashes become comparable. Thread-safe.
+     */
     void follow(Point leaderPoint) {
         if (successor == null && leaderPoint.index >= index()) {
             successor = leaderPoint;

@@ -47,8 +47,8 @@ public final class ChunkedSection {
         private boolean done;
 
         /**
-         * Returns how many of the next bytes certainly belong to the section: the rest of the current length prefix or
-         * chunk. Returns 0 at the end of the section.
+         * Returns the number of bytes that are still missing from the current length prefix or chunk, and that the
+         * caller can therefore pass to {@link #take}. Returns 0 at the end of the section.
          */
         public int missing() {
             return done ? 0 : remaining > 0 ? remaining : Integer.BYTES - lengthBytes;

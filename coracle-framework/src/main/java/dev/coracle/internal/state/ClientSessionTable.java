@@ -26,41 +26,59 @@ import org.jspecify.annotations.Nullable;
 public final class ClientSessionTable {
     public static final int MAX_SESSIONS = 4_096;
 
-    /** The maximum span of a session's pending sequence numbers. */
+    /**
+     * The size of a session's window of sequence numbers. The sequence numbers of a session's pending commands must all
+     * fall within one window.
+     */
     public static final int WINDOW = 256;
 
     /** The maximum size of a result that is cached. */
     public static final int MAX_RESULT_BYTES = 64 << 10;
 
-    /** The limit on all cached results, each counted with {@link #OVERHEAD_BYTES}. A single session always fits. */
+    /**
+     * The limit on the total size of all cached results, including {@link #OVERHEAD_BYTES} for each. The limit is high
+     * enough that a single session can never exceed it.
+     */
     public static final long MAX_BYTES = 32 << 20;
 
-    /** The fixed cost counted for each result and each session. */
+    /**
+     * The number of bytes that each session and each cached result counts toward {@link #MAX_BYTES}, in addition to the
+     * result's encoded size.
+     */
     public static final int OVERHEAD_BYTES = 64;
 
-    /** The heap usage of a session with one result, in addition to the counted {@link #OVERHEAD_BYTES}. */
+    /** The estimated heap usage of a session beyond the bytes that count toward {@link #MAX_BYTES}. */
     private static final int UNCOUNTED_BYTES = 192;
 
     private static final int VERSION = 1;
 
-    /** Size marker: the result could not be encoded. */
+    /** The value that is stored instead of a result's size if the result could not be encoded. */
     private static final int NO_BYTES = -1;
 
-    /** Size marker: the state machine refused the command. Older versions read it as {@link #NO_BYTES}. */
+    /**
+     * The value that is stored instead of a result's size if the state machine refused the command. Older versions read
+     * it as {@link #NO_BYTES}.
+     */
     private static final int REFUSED = -2;
 
-    /** Size marker: the result was null. Older versions read it as {@link #NO_BYTES}. */
+    /**
+     * The value that is stored instead of a result's size if the result was null. Older versions read it as
+     * {@link #NO_BYTES}.
+     */
     private static final int NULL = -3;
 
     /**
-     * Size marker: the codec threw an error, such as running out of memory, that other members may not have hit. Older
-     * versions read it as {@link #NO_BYTES}.
+     * The value that is stored instead of a result's size if the codec threw an error, such as running out of memory.
+     * Other members may have encoded the same result successfully. Older versions read this value as {@link #NO_BYTES}.
      */
     private static final int UNKNOWN_SIZE = -4;
 
     /** The outcome of a command in a session. */
     public sealed interface Outcome {
-        /** The command was applied by this entry, or is a duplicate whose result was null. */
+        /**
+         * The outcome of a command that has just been applied. Also used for a duplicate command whose original result
+         * was null.
+         */
         record Applied(@Nullable Object result) implements Outcome {}
 
         /** The command is a duplicate, and this is its cached, encoded result. */
@@ -170,7 +188,10 @@ public final class ClientSessionTable {
         return bytes + (long) sessions.size() * UNCOUNTED_BYTES;
     }
 
-    /** Returns just enough of the least recently used sessions to add up to {@code heapBytes} of heap. */
+    /**
+     * Returns the least recently used sessions, as many as are needed for their estimated heap usage to reach
+     * {@code heapBytes}.
+     */
     public List<SessionId> oldest(long heapBytes) {
         List<SessionId> found = new ArrayList<>();
         Iterator<Session> eldest = sessions.values().iterator();
@@ -184,9 +205,9 @@ public final class ClientSessionTable {
     }
 
     /**
-     * Returns whether other members may have expired a session that is still open here. That can happen if they
-     * encoded, and counted, results that this member failed to encode. Otherwise such results do not affect which
-     * commands are applied.
+     * Returns whether other members may have expired a session that is still open on this member. Sessions expire when
+     * the cached results exceed a size limit. If this member failed to encode some results, it counts fewer bytes than
+     * members that succeeded, so they may have reached the limit earlier.
      */
     boolean isExpiryUncertain() {
         return sessions.size() > 1 && bytes + unknownSizes * MAX_RESULT_BYTES > MAX_BYTES;

@@ -8,9 +8,9 @@ import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Detects whether a store or an application wrote a member's data, from the first snapshot or command that the member
- * reads. Directories of older versions do not record their cluster kind. A successful start proves nothing, because a
- * byte-array codec accepts any data.
+ * Detects whether a member's data was written by the key-value store or by an application, by inspecting the first
+ * snapshot or command that the member reads. This is needed for data directories of older versions, which do not record
+ * that information. Merely decoding the data would prove nothing, because a byte-array codec accepts any data.
  */
 public final class ClusterKindDetector {
     /** The first bytes of a store's snapshot, in all versions that do not record the cluster kind. */

@@ -27,7 +27,10 @@ public final class CommandTracker {
     private volatile @Nullable Failed failed;
     private volatile boolean deciding;
 
-    /** Holds the tracker that each thread used last. Null unless several groups share their applier threads. */
+    /**
+     * A thread-local variable that holds the tracker of the group whose command the thread ran last. Null unless
+     * several groups share their applier threads.
+     */
     private @Nullable ThreadLocal<CommandTracker> lastUsed;
 
     /**

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.SortedMap;
 
 /**
- * Encodes and decodes the context of a native configuration change, which holds the address and incarnation of each
- * member that the change names.
+ * Encodes and decodes the context field of a configuration change in Coracle's native log format. The context holds the
+ * address and data directory ID of each member that the change names.
  */
 public final class ConfChangeContextCodec {
     private static final int VERSION = 1;

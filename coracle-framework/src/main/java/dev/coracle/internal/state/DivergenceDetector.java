@@ -19,19 +19,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects members that applied different entries. With its heartbeats the leader sends a <em>claim</em>: the end of its
- * {@link AppliedEntryHashChain}, and the index up to which a majority has confirmed its hashes. A follower replies with a
- * <em>report</em>: its own hash at the latest claimed index it has reached. Both concern committed entries, so they
- * stay valid across leader changes.
+ * Detects members that have applied different entries, by comparing the values of their {@link AppliedEntryHashChain}.
+ * With each heartbeat, the leader sends its latest hash (a <em>claim</em>), and the index up to which a majority has
+ * confirmed its hashes. A follower replies with its own hash at the latest such index that it has reached (a
+ * <em>report</em>). Both hashes cover only committed entries, so they stay valid across leader changes.
  *
- * <p>On a mismatch the majority decides. A leader stops if a majority differs from it. A follower stops once the leader
- * reports that a majority agrees with the leader, which takes one or two heartbeats. Without a majority for either side
- * (two members, or others are down) the leader wins, as it does for the log, and the follower stops after
- * {@link #MAX_MISMATCH_HEARTBEATS} heartbeats.
+ * <p>If the hashes differ, the member in the minority stops. A leader stops if a majority differs from it. A follower
+ * stops once the leader reports that a majority agrees with the leader. If neither side has a majority, for example in
+ * a cluster of two, the follower stops after {@link #MAX_MISMATCH_HEARTBEATS} heartbeats.
  */
 public final class DivergenceDetector implements HeartbeatNotes {
 
-    /** The number of heartbeats for which a follower with a hash mismatch waits for a majority to decide. */
+    /**
+     * The number of heartbeats for which a follower whose hash differs from the leader's waits to learn which hash the
+     * majority has. After that, the follower stops.
+     */
     static final int MAX_MISMATCH_HEARTBEATS = 10;
 
     /**
@@ -97,9 +99,9 @@ public final class DivergenceDetector implements HeartbeatNotes {
     }
 
     /**
-     * Enables sparse mode, in which most heartbeats omit the hash once a follower has confirmed the leader's latest
-     * one. Exchanging hashes otherwise makes up a sixth of an idle host's work. Some are still sent, since the follower
-     * may have restarted with different entries.
+     * Enables sparse mode, in which most heartbeats omit the leader's hash once the follower has confirmed it. This
+     * saves work on idle hosts with many groups. The hash is still sent occasionally, because the follower may have
+     * restarted with different entries.
      */
     public DivergenceDetector sparse() {
         sparse = true;
@@ -184,8 +186,8 @@ public final class DivergenceDetector implements HeartbeatNotes {
             report = null;
             mismatch = null;
         }
-        // Keep a pending leader hash until its index is reached. If newer ones replaced it, a lagging follower would
-        // never compare any.
+        // Keep an earlier hash from the leader until this member reaches its index. If each newer hash replaced it, a
+        // lagging follower would never get to compare any.
         Claim pending = pendingClaim;
         if (pending != null && chain.index() >= pending.point.index()) {
             pendingClaim = null;

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * and messages). Methods are called on the applier thread unless stated otherwise.
  */
 public interface EffectHandler<C, R extends @Nullable Object> {
-    /** Runs application code on behalf of the effects, while honoring skipped entries and recording any exception. */
+    /**
+     * Runs the application's commands and handlers for the effect handler. Implementations refuse entries that the
+     * operator has chosen to skip, and record any exception that the application throws.
+     */
     interface Commands<R extends @Nullable Object> {
         /** Applies a command, or throws a {@link CommandRefusedException} if it is refused or skipped. */
         R apply(EntryInfo entry, byte[] command);
@@ -61,12 +64,15 @@ public interface EffectHandler<C, R extends @Nullable Object> {
     @Nullable
     Object apply(EntryInfo entry, byte[] data, Commands<R> commands);
 
-    /** Returns whether a snapshot may be taken now. If not, the snapshot is postponed. Thread-safe. */
+    /**
+     * Returns whether the effects are in a state in which a snapshot may be taken. If not, the snapshot is postponed.
+     * Thread-safe.
+     */
     boolean mayPin();
 
     /**
-     * Pins the effects for a snapshot, or returns null if the group has never used effects. The result writes in the
-     * format of {@link ChunkedSection}, and need not be closed.
+     * Captures the current effects (events, timers and messages) for a snapshot, or returns null if the group has never
+     * used effects. The returned state writes itself as a {@link ChunkedSection}, and does not need to be closed.
      */
     StateMachine.@Nullable PinnedState pin();
 
