@@ -251,7 +251,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
             if (cut.ended || closed) {
                 release(cut, group);
             }
-            // Read the effects' state after taking the snapshot, so that it is at least as recent as the snapshot.
+            // Read the group's barrier number after taking the snapshot, so that it is not older than the snapshot.
             reply.done(markOf(source)
                     .rest(snapshot.head()
                             .endingAt(snapshot.head().lastIndex() + 1)

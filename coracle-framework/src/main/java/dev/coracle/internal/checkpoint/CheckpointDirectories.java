@@ -52,6 +52,7 @@ public final class CheckpointDirectories implements AutoCloseable {
      */
     private final List<Hold> holds = new ArrayList<>();
 
+    /** The counter that makes the names of temporary directories unique. Guarded by {@code this}. */
     private long temporaries;
 
     /** The action to run after old snapshots have been purged. Accessed only by the snapshot writer thread. */

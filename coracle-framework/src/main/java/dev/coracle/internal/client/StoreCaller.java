@@ -29,6 +29,7 @@ public final class StoreCaller implements Caller {
      */
     private volatile @Nullable Caller hosts;
 
+    /** Whether this object has been closed. Guarded by {@code this}. */
     private boolean closed;
 
     /**

@@ -24,6 +24,7 @@ final class StartRecorder {
      */
     private @Nullable StartHistory starts;
 
+    /** Whether this object has been closed. Guarded by {@code this}. */
     private boolean closed;
 
     StartRecorder(@Nullable Disk disk, Path path) {

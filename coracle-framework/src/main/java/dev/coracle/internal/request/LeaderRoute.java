@@ -40,9 +40,10 @@ public abstract class LeaderRoute {
     public abstract boolean knowsLeader(long expected);
 
     /**
-     * Sends one try of a request. Does not block, and reports the try's outcome to {@code attempt} exactly once.
+     * Sends one attempt of a request. Does not block, and reports the attempt's outcome to {@code attempt} exactly
+     * once.
      *
-     * @param leftNanos the timeout of this try
+     * @param leftNanos the timeout of this attempt
      */
     public abstract <T extends @Nullable Object> void send(RetryingRequest<T> attempt, long leftNanos);
 

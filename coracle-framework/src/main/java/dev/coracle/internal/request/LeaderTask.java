@@ -30,7 +30,7 @@ public interface LeaderTask<T extends @Nullable Object> {
         return false;
     }
 
-    /** Returns whether the task changes no state, in which case the outcome of earlier tries does not matter. */
+    /** Returns whether the task changes no state, in which case the outcome of earlier attempts does not matter. */
     default boolean isReadOnly() {
         return false;
     }

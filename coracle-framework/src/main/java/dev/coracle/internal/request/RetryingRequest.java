@@ -59,7 +59,7 @@ public final class RetryingRequest<T extends @Nullable Object>
 
     private long backoffNanos = INITIAL_BACKOFF_NANOS;
 
-    /** The timeout of one try. Unlimited unless {@link LeaderTask#hasTryTimeout}. */
+    /** The timeout of one attempt. Unlimited unless {@link LeaderTask#hasTryTimeout}. */
     private long tryTimeoutNanos;
 
     private long tryDeadlineNanos;
@@ -83,14 +83,16 @@ public final class RetryingRequest<T extends @Nullable Object>
         this.tryDeadlineNanos = deadlineNanos;
     }
 
-    /** Reports each try to the request's trace, if the request is traced. Must be called before the first try. */
+    /**
+     * Reports each attempt to the request's trace, if the request is traced. Must be called before the first attempt.
+     */
     public RetryingRequest<T> tracedBy(PendingRequestTracker.Request<?> request) {
         trace = request.trace;
         return this;
     }
 
     /**
-     * Records in the trace which leader receives the current try. A {@code leader} of 0 means that the leader is
+     * Records in the trace which leader receives the current attempt. A {@code leader} of 0 means that the leader is
      * unknown.
      */
     public void onLeader(long leader) {
@@ -104,13 +106,14 @@ public final class RetryingRequest<T extends @Nullable Object>
         return number;
     }
 
-    /** Starts a try. Does not block. */
+    /** Starts an attempt. Does not block. */
     public void begin() {
         begin(deadlineNanos - route.nanoTime());
     }
 
     /**
-     * Starts a try like {@link #begin()}, but avoids reading the clock because the caller supplies the remaining time.
+     * Starts an attempt like {@link #begin()}, but avoids reading the clock because the caller supplies the remaining
+     * time.
      */
     void begin(long leftNanos) {
         boolean lastTry = tryTimeoutNanos >= leftNanos;
@@ -146,18 +149,18 @@ public final class RetryingRequest<T extends @Nullable Object>
         return task;
     }
 
-    /** Returns the overall deadline, which covers all tries. */
+    /** Returns the overall deadline, which covers all attempts. */
     @Override
     public long deadlineNanos() {
         return deadlineNanos;
     }
 
-    /** Returns whether an earlier try may have been applied. */
+    /** Returns whether an earlier attempt may have been applied. */
     public boolean hasUnknownOutcome() {
         return lastUnknown != null;
     }
 
-    /** Returns the deadline of the current try. */
+    /** Returns the deadline of the current attempt. */
     public long tryDeadlineNanos() {
         return tryDeadlineNanos;
     }
@@ -269,7 +272,7 @@ public final class RetryingRequest<T extends @Nullable Object>
                 tryTimeoutNanos = route.firstTryNanos();
             }
             lastUnknown = failure;
-            // Double the timeout per try. The leader may just be slow, and frequent retries would slow it further.
+            // Double the timeout per attempt. The leader may just be slow, and frequent retries would slow it further.
             tryTimeoutNanos = tryTimeoutNanos > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : 2 * tryTimeoutNanos;
         }
         lastFailure = failure;
@@ -356,8 +359,8 @@ public final class RetryingRequest<T extends @Nullable Object>
     }
 
     /**
-     * Reports the last try's failure to the caller. If an earlier try may have been applied, the outcome is reported as
-     * unknown.
+     * Reports the last attempt's failure to the caller. If an earlier attempt may have been applied, the outcome is
+     * reported as unknown.
      */
     private void end(Failure failure, boolean refusedByLog) {
         if (!maybeEnd()) {

@@ -41,7 +41,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
 
     protected final ParkedRequests parked;
 
-    /** The reason why the last try or lookup found no leader. */
+    /** The reason why the last attempt or lookup found no leader. */
     protected volatile String noLeaderReason = "none answers";
 
     private final String group;

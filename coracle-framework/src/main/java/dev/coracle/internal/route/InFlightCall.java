@@ -43,15 +43,15 @@ final class InFlightCall extends PendingCalls.Call {
     private final TargetMember target;
     private final long sentNanos;
 
-    /** How long the peer may be unresponsive before this try times out. */
+    /** How long the peer may be unresponsive before this attempt times out. */
     private final long tryNanos;
 
     /** The future of the network call, or null until the request has been handed to the transport. */
     private volatile @Nullable CompletableFuture<byte[]> sent;
 
     /**
-     * Whether the try has been abandoned. The abandoning thread sets this flag and then reads {@link #sent}, and the
-     * sending thread does the reverse, so at least one of them cancels the call.
+     * Whether the attempt has been abandoned. The abandoning thread sets this flag and then reads {@link #sent}, and
+     * the sending thread does the reverse, so at least one of them cancels the call.
      */
     private volatile boolean abandoned;
 

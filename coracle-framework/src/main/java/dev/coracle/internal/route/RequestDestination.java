@@ -5,8 +5,8 @@ import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.node.Failure;
 
 /**
- * The member to which a {@link LeaderLocator} has directed one try of a request. Through this interface the try learns about
- * leader changes, and reports its outcome back to the locator. Thread-safe.
+ * The member to which a {@link LeaderLocator} has directed one attempt of a request. Through this interface the attempt
+ * learns about leader changes, and reports its outcome back to the locator. Thread-safe.
  */
 public interface RequestDestination {
     TargetMember target();
@@ -31,12 +31,12 @@ public interface RequestDestination {
     /** Returns whether the target reports itself as the leader in the given response. */
     boolean leads(MemberList reply);
 
-    /** Called by the timer on every tick while the response to a try is overdue. */
+    /** Called by the timer on every tick while the response to an attempt is overdue. */
     default void onOverdue() {}
 
     /**
-     * Called when a try has succeeded. {@code relayedTo} is the member that performed the request, or 0 if the target
-     * performed it itself.
+     * Called when an attempt has succeeded. {@code relayedTo} is the member that performed the request, or 0 if the
+     * target performed it itself.
      */
     default void onSuccess(long relayedTo) {}
 

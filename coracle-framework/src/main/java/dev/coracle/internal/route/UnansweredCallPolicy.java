@@ -28,7 +28,7 @@ final class UnansweredCallPolicy {
         /** The member responds to pings, but only relays the call, so the state of the leader is unknown. */
         RELAYS,
         SILENT,
-        /** The member has been unresponsive for the whole timeout of a try. */
+        /** The member has been unresponsive for the whole timeout of an attempt. */
         LONG_SILENT,
         /** The call failed because the connection to the member, or from the member to the leader, broke. */
         BROKEN

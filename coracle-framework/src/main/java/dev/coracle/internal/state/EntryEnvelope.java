@@ -10,8 +10,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data of a log entry in the native dialect: one byte for the kind of entry, followed by an application or
- * framework command.
+ * The data of a log entry in Coracle's native log format: one byte for the kind of entry, followed by an application
+ * command or a framework command.
  */
 public sealed interface EntryEnvelope {
     /** The kind byte of an application command. */
@@ -24,8 +24,8 @@ public sealed interface EntryEnvelope {
     int IN_SESSION = 3;
 
     /**
-     * The kind byte of an entry for effects or idempotency keys. Applying such an entry raises the group's required
-     * version to {@link OfEffects#needed}.
+     * The first byte of an entry that concerns effects (events, messages and timers) or idempotency keys. After a group
+     * has applied such an entry, its members must have at least the version {@link OfEffects#needed}.
      */
     int EFFECTS = 4;
 
@@ -167,8 +167,8 @@ public sealed interface EntryEnvelope {
     }
 
     /**
-     * Raises the minimum version that every member must have. It is encoded as type 6 if the version has a separate
-     * disk flag, and otherwise as type 5.
+     * An entry that raises the minimum version that every member must have. It is encoded as framework command type 6
+     * if the version includes a flag for disk-based state machines, and otherwise as type 5.
      */
     record RequireVersion(CompatibilityVersion version) implements EntryEnvelope {
         public byte[] encode() {
@@ -176,8 +176,8 @@ public sealed interface EntryEnvelope {
         }
 
         /**
-         * Returns the version that an entry's data makes its group require, or {@link CompatibilityVersion#NONE} if it raises no
-         * requirement.
+         * Returns the minimum version that a group requires once it has applied an entry with the given data, or
+         * {@link CompatibilityVersion#NONE} if the entry sets no such requirement.
          */
         public static CompatibilityVersion in(byte @Nullable [] data) {
             try {
@@ -186,8 +186,8 @@ public sealed interface EntryEnvelope {
                         ? require.version
                         : entry instanceof OfEffects effects ? effects.needed : CompatibilityVersion.NONE;
             } catch (MalformedException e) {
-                // The entry is empty, or has a later format level, in which case this version stops when it applies the
-                // entry.
+                // The entry is empty, or was written in a newer format. The latter can be ignored here, because this
+                // member stops when it tries to apply such an entry.
                 return CompatibilityVersion.NONE;
             }
         }

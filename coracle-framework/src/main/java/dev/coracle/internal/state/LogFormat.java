@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** A dialect's encoding of entries, configuration changes and snapshot headers. */
+/**
+ * Defines how entries, configuration changes and snapshot headers are encoded. There is one implementation for
+ * Coracle's native format and one for raftify's.
+ */
 public interface LogFormat {
 
     /** Returns the codec for configuration changes. */

@@ -8,11 +8,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * Thread-safe.
  */
 public final class LogRetentionHolds {
-    /** One backup's hold on the log. Initially it covers the whole log. */
+    /**
+     * A handle with which one backup prevents log entries from being compacted. Initially it protects the whole log.
+     */
     public final class Hold implements AutoCloseable {
         private volatile long first;
 
-        /** Releases the entries before the given index. */
+        /** Allows the entries before the given index to be compacted. */
         public void beginAt(long index) {
             first = index;
         }

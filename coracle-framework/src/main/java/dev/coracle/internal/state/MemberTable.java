@@ -30,8 +30,9 @@ public record MemberTable(
     public static final MemberTable EMPTY = new MemberTable(MemberIds.byId(), ids(), 1, CompatibilityVersion.NONE);
 
     /**
-     * The latest encoding version. Version 2 adds the required version, and version 3 adds its disk flag. The lowest
-     * version that can represent the table is written.
+     * The latest version of the table's encoding. Version 2 adds the cluster's minimum version, and version 3 adds that
+     * version's flag for disk-based state machines. A table is always written in the lowest encoding version that can
+     * represent it.
      */
     private static final int VERSION = 3;
 

@@ -13,7 +13,10 @@ import java.util.function.LongSupplier;
 public final class ReplicaSizeTracker {
     /** Observes the growth of a replica. Called on the applier thread, where an exception stops the replica. */
     public interface Listener {
-        /** Called before the state grows by an entry, or by another part of a snapshot that is being restored. */
+        /**
+         * Called before the replica's state grows, either by applying an entry or by reading more of a snapshot that is
+         * being restored.
+         */
         default void beforeGrowth() {}
 
         /** Called before the replica publishes a configuration that it has applied. */
@@ -25,13 +28,12 @@ public final class ReplicaSizeTracker {
     private final LongSupplier fileBytes;
     private Listener listener = new Listener() {};
 
-    /**
-     * The total size of the entries applied since startup. The next field is the part of that total that the last
-     * snapshot covers.
-     */
+    /** The total size of the entries applied since startup. */
     private long appliedBytes;
 
+    /** The part of {@link #appliedBytes} that the last snapshot covers. */
     private volatile long coveredBytes;
+
     private volatile long streamBytes;
 
     ReplicaSizeTracker(LongSupplier fileBytes) {
@@ -64,8 +66,8 @@ public final class ReplicaSizeTracker {
     }
 
     /**
-     * Called when the state is pinned for a snapshot. The returned consumer must be given the snapshot's size once it
-     * has been written.
+     * Called when the state is captured for a snapshot. The caller must pass the snapshot's size to the returned
+     * consumer once the snapshot has been written.
      */
     LongConsumer onPin() {
         long pinnedBytes = appliedBytes;

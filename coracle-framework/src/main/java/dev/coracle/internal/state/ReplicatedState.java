@@ -81,14 +81,17 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         }
     }
 
-    /** Receives the marker entries of verifications, on the applier thread. */
+    /**
+     * Receives the marker entries of verifications, on the applier thread. A verification compares the members' states
+     * at the log index of its marker entry.
+     */
     public interface MarkListener {
         void onMark(long index, long nonce);
     }
 
     /**
-     * A session index that no real session has. An entry that closes this session is the marker entry of a
-     * verification.
+     * A session index that no real session has. A verification, which compares the members' states, marks the log index
+     * for the comparison with an entry that closes this nonexistent session.
      */
     public static final long MARK_SESSION = 0;
 
@@ -184,7 +187,10 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         return replayedKind;
     }
 
-    /** Sets the listener for the marker entries of verifications. Must be called before the applier starts. */
+    /**
+     * Sets the listener that is called for each log entry that marks an index at which the members' states are to be
+     * compared. Must be called before the applier starts.
+     */
     public void onMark(MarkListener listener) {
         marks = listener;
     }
@@ -269,8 +275,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
                         .withRequiredApplicationVersion(required().application()),
                 data);
         effects.afterEntry(index);
-        // Hash the entry only after applying it, so that a member that stops at this entry cannot outvote those that
-        // skip it.
+        // Add the entry to the hash only after applying it. Otherwise members that stop at this entry could report
+        // their hash for it, and make the members that skip the entry look diverged.
         if (index == lastSkippedIndex) {
             hash.addSkipped(index, term, data);
         } else if (uncertain) {
@@ -428,8 +434,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         try {
             command = commands.decode(payload);
         } catch (IllegalArgumentException e) {
-            // Stop the member. The proposer was able to encode the command, and skipping it would make this member
-            // diverge.
+            // Stop the member instead of skipping the command. Other members can probably decode and apply it, so
+            // skipping it would make this member diverge.
             throw new IllegalStateException(
                     "the command of entry " + entry.index()
                             + " cannot be decoded; a newer version of the application may have"
@@ -523,8 +529,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     }
 
     /**
-     * Pins the data that a verification compares, including the effects. Returns empty if the state machine provides
-     * none.
+     * Captures the data that a verification compares between members: the state machine's state and the pending
+     * effects. Returns empty if the state machine provides no such data.
      */
     public Optional<StateMachine.PinnedState> pinDigest() {
         StateMachine.PinnedState pending = effects.pin();
@@ -561,7 +567,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         sessions.restore(head.sessions());
         onSessions.accept(sessions);
         AppliedEntryHashChain.Point point = head.hash();
-        // Without a hash a new chain starts here, which cannot be compared with chains that started earlier.
+        // If the snapshot has no hash, start a new hash chain at its index. That chain cannot be compared with the
+        // chains of members that started hashing earlier.
         hash.restore(point == null ? new AppliedEntryHashChain.Point(metadata.index(), metadata.index(), 0) : point);
         if (stateText != null && LOG.isDebugEnabled()) {
             LOG.debug("the snapshot at {} is restored: {}", metadata.index(), ApplicationCodeGuard.format(stateText));

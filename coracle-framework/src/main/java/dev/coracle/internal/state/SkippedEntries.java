@@ -20,7 +20,10 @@ public final class SkippedEntries {
     /** The indexes that have been skipped since startup, each with the configuration at that time. */
     private final NavigableMap<Long, ConfState> skipped = new ConcurrentSkipListMap<>();
 
-    /** The cluster ID from the setting, which distinguishes a host's groups in log messages. */
+    /**
+     * The cluster ID from the {@code skipEntry} setting. It is included in log messages, because on a host it
+     * identifies the group.
+     */
     private volatile long cluster;
 
     private final MemberLogger log;
@@ -30,11 +33,11 @@ public final class SkippedEntries {
     }
 
     /**
-     * Adds an entry to skip, before the applier starts. The entry need not be in the log yet, since this member may be
-     * new or lagging.
+     * Adds an entry whose command is to be skipped. Must be called before the applier starts. The entry need not be in
+     * the log yet, since this member may be new or lagging.
      *
-     * @throws StartException if the entry names a different cluster. A recovered cluster has a new ID but the old log,
-     *     so ignoring the setting could apply a command that was reported as refused
+     * @throws StartException if the entry names a different cluster ID. Such a setting is not simply ignored, because a
+     *     recovered cluster has a new ID but the old log, and would then apply a command that had been skipped
      */
     public void add(String setting, ClusterEntryId entry, long clusterId) throws StartException {
         if (entry.clusterId() != clusterId) {
@@ -68,9 +71,9 @@ public final class SkippedEntries {
     }
 
     /**
-     * Returns the entries to send to a member, with the {@link SkippedEntryFlag} added to those that were skipped before the
-     * member joined. Members that were already present follow their own settings, so that a wrong setting on one member
-     * does not spread.
+     * Prepares log entries for sending to another member or to a backup. Adds the {@link SkippedEntryFlag} to each
+     * entry that this member skipped before the recipient joined the cluster. An entry is not flagged for a recipient
+     * that was already a member then, so that a wrong skip setting on one member does not spread to the others.
      *
      * @param member the recipient's ID, or 0 for a backup
      */
@@ -87,8 +90,9 @@ public final class SkippedEntries {
     }
 
     /**
-     * Discards, with a warning, the configured skips up to an applied index that did not match a command. Skipping
-     * other entries would corrupt the membership or the sessions.
+     * Discards the pending skip requests up to the given applied index, and logs a warning for each. Such a request
+     * named an entry that is not an application command. Only commands can be skipped, because skipping other entries
+     * would corrupt the membership or the sessions.
      */
     void appliedTo(long index) {
         while (!pending.isEmpty() && pending.first() <= index) {
@@ -102,8 +106,8 @@ public final class SkippedEntries {
     }
 
     /**
-     * Returns a warning for each configured skip that has not been reached, which exposes a mistyped index before it
-     * affects an unrelated command.
+     * Returns a warning for each entry that is configured to be skipped but has not been reached yet. The warning helps
+     * the operator to notice a mistyped index before an unrelated command is skipped.
      */
     public List<String> warnings() {
         return pending.stream()

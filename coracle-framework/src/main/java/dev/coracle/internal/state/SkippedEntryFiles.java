@@ -10,9 +10,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Records the entries that a member skips, as empty files named {@code skip.CLUSTER-INDEX} in its directory. The files
- * preserve the skips across a recovery, which changes the cluster ID in the setting, and make them visible to a backup
- * of the stopped member. Older versions ignore the files.
+ * Records the entries that a member skips, as empty files named {@code skip.CLUSTER-INDEX} in its data directory. The
+ * {@code skipEntry} setting alone is not enough in two cases. A recovery gives the cluster a new ID, so the setting no
+ * longer matches. A backup of a stopped member does not see the settings at all. Older versions ignore the files.
  */
 public record SkippedEntryFiles(Disk disk, Path directory) {
     private static final Pattern NAME = Pattern.compile("skip\\.(0|[1-9a-f][0-9a-f]{0,15})-([1-9]\\d{0,17})");
@@ -23,10 +23,10 @@ public record SkippedEntryFiles(Disk disk, Path directory) {
     }
 
     /**
-     * Updates the files to match the configured entries at startup. Entries that a recovery has inherited from an
-     * earlier cluster are kept.
+     * Updates the files at startup to match the entries that are configured to be skipped. If the cluster was recovered
+     * from an earlier one, the files for the earlier cluster's committed entries are kept.
      *
-     * @param commit the log's commit index, which covers all entries that a recovery has inherited
+     * @param commit the log's commit index
      */
     public void update(List<ClusterEntryId> configured, long clusterId, long commit) throws StorageException {
         List<ClusterEntryId> recorded = read();

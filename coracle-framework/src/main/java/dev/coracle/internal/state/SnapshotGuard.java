@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * succeeds.
  */
 public final class SnapshotGuard {
-    /** The warning if the application's code made the last snapshot fail, and otherwise null. */
+    /** A warning that the application's code made the last snapshot fail, or null if it did not. */
     private volatile @Nullable String warning;
 
     public List<String> warnings() {
@@ -25,7 +25,8 @@ public final class SnapshotGuard {
     }
 
     /**
-     * Pins the state. If the application's code throws, returns a state for which {@link #write} reports that failure.
+     * Calls the application's code to capture its state for a snapshot. If that code throws, this method returns a
+     * placeholder, and the failure is reported when the placeholder is passed to {@link #write}.
      */
     PinnedState pin(Supplier<PinnedState> pin) {
         try {

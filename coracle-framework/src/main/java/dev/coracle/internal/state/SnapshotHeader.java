@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
  * The header that precedes the application's state in a snapshot: a magic number, a version, and the framework's
  * replicated state in length-prefixed sections.
  *
- * <p>Version 1 has only the member table. It is written whenever there is nothing else, so that releases without
- * sessions can read it. Version 2 adds the sessions and the hash. Version 3 has the same sections, and marks a
- * checkpoint. Versions 4 and 5 correspond to 2 and 3 for a group with effects, which follow the header as
- * {@link ChunkedSection}.
+ * <p>Version 1 has only the member table. It is written whenever there is nothing else to store, so that releases
+ * without client sessions can read it. Version 2 adds the sessions and the hash of the applied entries. Version 3 has
+ * the same sections, and marks the snapshot as a checkpoint of a disk-based state machine. Versions 4 and 5 are like 2
+ * and 3, except that the group's pending effects follow the header as a {@link ChunkedSection}.
  *
  * @param table the member table
  * @param sessions the client sessions
- * @param hash the rolling hash, or null if the snapshot has none
+ * @param hash the rolling hash of the applied entries, or null if the snapshot has none
  * @param checkpoint whether a list of files follows instead of a state written by the application
- * @param effects whether the group's effects come between the header and the state
+ * @param effects whether the group's effects (events, messages and timers) come between the header and the state
  */
 public record SnapshotHeader(
         MemberTable table,

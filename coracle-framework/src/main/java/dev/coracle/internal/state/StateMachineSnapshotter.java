@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  * applier thread unless stated otherwise.
  */
 public interface StateMachineSnapshotter {
-    /** A pinned checkpoint, which writes only the list of its files to the snapshot. */
+    /**
+     * A checkpoint of a disk-based state machine that has been captured for a snapshot. Writing it writes only the list
+     * of its files, not their contents.
+     */
     interface PinnedFiles extends StateMachine.PinnedState {
         /** Returns the total size of the files that were copied rather than hard-linked. */
         long copiedBytes();
@@ -64,10 +67,16 @@ public interface StateMachineSnapshotter {
         return true;
     }
 
-    /** Pins the state at an index, in a format that members with the {@code required} version can read. */
+    /**
+     * Captures the state at a log index for a snapshot. The snapshot will be written in a format that members with the
+     * {@code required} version can read.
+     */
     StateMachine.PinnedState pin(long index, CompatibilityVersion required);
 
-    /** Pins the data that a verification compares. Returns empty if the state machine provides none. */
+    /**
+     * Captures the data that a verification compares between members. Returns empty if the state machine provides no
+     * such data.
+     */
     Optional<StateMachine.PinnedState> pinDigest(CompatibilityVersion required);
 
     /**
@@ -82,8 +91,8 @@ public interface StateMachineSnapshotter {
     }
 
     /**
-     * Returns the reason why no snapshot, not even a new one, can be sent, or null if snapshots can be sent.
-     * Thread-safe.
+     * Returns a description of a persistent problem, such as a corrupt file, that prevents this member from sending any
+     * snapshot. Returns null if there is no such problem. Thread-safe.
      */
     default @Nullable String fault() {
         return null;

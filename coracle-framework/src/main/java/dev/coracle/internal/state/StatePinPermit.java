@@ -4,16 +4,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
 /**
- * A permit that lets only one snapshot or verification pin the state at a time. The application's pinned states may
- * share a buffer or a copy-on-write flag, so they must not overlap. Thread-safe.
+ * A lock that allows only one point-in-time view (pinned state) of the state machine to exist at a time, whether for a
+ * snapshot or for a verification. Two views must not overlap, because the application may use one buffer or
+ * copy-on-write flag for all of them. Thread-safe.
  */
 public final class StatePinPermit {
-    /** Whether the permit is held, which it is from before a state is pinned until after that state is closed. */
+    /**
+     * Whether the lock is held. It is acquired before the state machine's state is captured, and released after the
+     * captured state is closed.
+     */
     private final AtomicBoolean held = new AtomicBoolean();
 
     /**
-     * Whether the permit's holder is inside the application's pinning code. If that code hangs here, it would hang on
-     * other members too.
+     * Whether the application's code that captures the state is currently running. Other members query this, so that
+     * they can avoid running the same code while it hangs here.
      */
     private volatile boolean pinning;
 
@@ -21,8 +25,8 @@ public final class StatePinPermit {
     private volatile boolean snapshotWaits;
 
     /**
-     * Prevents snapshots from starting while the condition holds. Does nothing if a snapshot is already waiting for the
-     * permit.
+     * Prevents new snapshots from starting while the condition is true. Does nothing if a snapshot is already waiting
+     * to start, so that snapshots are not postponed indefinitely.
      */
     public void deferSnapshotsWhile(BooleanSupplier condition) {
         if (!snapshotWaits) {
@@ -44,7 +48,7 @@ public final class StatePinPermit {
         return held.get();
     }
 
-    /** Records whether the permit's holder is currently pinning the state. */
+    /** Records whether the application's code that captures the state is currently running. */
     public void setPinning(boolean value) {
         pinning = value;
     }

@@ -103,9 +103,10 @@ public record CertificateRoles(List<String> names, String objection) {
     }
 
     /**
-     * Returns an error message if the chain has a signer that has a role or a host name and is not directly trusted.
-     * Such a certificate belongs to a member or client, which could otherwise grant itself any role. The order of the
-     * chain is ignored, because the JDK accepts any order.
+     * Returns an error message if a certificate in the chain was signed by the certificate of a member or client,
+     * rather than by an authority. Such signatures are refused because a member or client could otherwise grant itself
+     * any role. A signer is regarded as a member or client if it has a role or a host name and is not itself a trusted
+     * authority. The chain may be in any order.
      */
     static Optional<String> forbiddenSigner(List<X509Certificate> chain, Supplier<List<X509Certificate>> authorities) {
         Predicate<X509Certificate> untrusted = link -> authorities.get().stream()

@@ -75,9 +75,9 @@ public final class CredentialFiles {
     }
 
     /**
-     * Reloads the credentials once the files have stopped changing, or have kept changing for a few polls. The delay
-     * avoids reading a partly written file that lacks an authority, which would close the connections that rely on that
-     * authority.
+     * Checks the files for changes, and reloads the credentials once the files have stopped changing or have kept
+     * changing for a few polls. The delay avoids reading a partly written file. If a certificate authority were missing
+     * from such a file, the connections that rely on that authority would be closed.
      */
     public synchronized void poll(ReloadableCredentials credentials) {
         List<String> before = polled;
@@ -161,8 +161,9 @@ public final class CredentialFiles {
     }
 
     /**
-     * Parses a key or certificate file. A truncated file is refused on a reload. At startup its complete blocks are
-     * used, because there are no earlier credentials to fall back on.
+     * Parses a key or certificate file. During a reload, a truncated file is refused, so that the previous credentials
+     * stay in use. At startup there are no previous credentials, so the complete PEM blocks of a truncated file are
+     * used.
      */
     private static KeyFile parse(Path path, String secret, boolean reloading) throws IOException {
         KeyFile file = new KeyFile(path, read(path), secret);

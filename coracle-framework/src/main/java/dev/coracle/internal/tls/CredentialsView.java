@@ -80,7 +80,7 @@ final class CredentialsView {
                     pem == null ? List.of() : new KeyFile(Path.of("tls"), pem, "").certificates();
             return () -> certificates;
         } catch (IllegalArgumentException e) {
-            // gRPC rejects the same bytes and reports the reason.
+            // Return no certificates. gRPC will fail to parse the same bytes, and will report the error.
             return List::of;
         }
     }

@@ -41,7 +41,7 @@ final class KeyFile {
     private static final String KEY = "PRIVATE KEY";
     private static final String ENCRYPTED_KEY = "ENCRYPTED PRIVATE KEY";
 
-    /** The label for a key store's trusted entries. */
+    /** The pseudo PEM label under which a key store's trusted certificates are stored in {@link #blocks}. */
     private static final String AUTHORITY = "trusted CERTIFICATE";
 
     private record Block(String label, String body) {}
@@ -54,13 +54,14 @@ final class KeyFile {
     private final List<Block> blocks = new ArrayList<>();
 
     /**
-     * Whether the file is a key store with several keys. Key stores are unordered, so there is no first key to choose.
+     * Whether the file is a key store with several private keys. Such a file cannot supply a key, because key store
+     * entries have no order that would determine which one to use.
      */
     private boolean ambiguous;
 
     /**
-     * The reason why a key store's key could not be read, or null. The error is deferred, because the caller may need
-     * only the certificates.
+     * The reason why a key store's private key could not be decrypted, or null. The error is thrown only when the key
+     * is requested, because the caller may need only the certificates.
      */
     private @Nullable String locked;
 
@@ -130,8 +131,9 @@ final class KeyFile {
     }
 
     /**
-     * Adds a DER sequence according to its first field. PKCS #12 starts with version 3, and unencrypted keys with
-     * version 0 or 1. Encrypted keys and certificates do not start with a version.
+     * Adds the contents of a DER sequence, whose type is detected from its first field. A PKCS #12 store starts with
+     * version number 3, and an unencrypted key with version 0 or 1. Encrypted keys and certificates do not start with a
+     * version.
      */
     private void addSequence(byte[] bytes) throws IOException, GeneralSecurityException {
         List<byte[]> fields = DerCodec.fields(bytes, 2);
@@ -165,8 +167,9 @@ final class KeyFile {
     }
 
     /**
-     * Adds a key store's entries. One password is configured for all files, so a store with a different password, or
-     * none, is read as far as possible without it.
+     * Adds a key store's entries. If the configured password does not open the store, the entries that need no password
+     * are read anyway. This is necessary because one password is configured for all files, and a trust store often has
+     * a different one or none.
      */
     private void addStore(String type, byte[] bytes) throws IOException, GeneralSecurityException {
         try {

@@ -39,7 +39,10 @@ final class KeyManagerBuilder {
         }
     }
 
-    /** Creates a manager that presents the key's certificate, followed by the others. */
+    /**
+     * Creates a key manager for the private key in {@code keyFile}. The manager presents the certificate that matches
+     * the key, followed by the other given certificates.
+     */
     static X509ExtendedKeyManager manager(KeyFile keyFile, List<X509Certificate> certificates) {
         byte[] encoded = keyFile.key();
         String problem =
@@ -69,7 +72,8 @@ final class KeyManagerBuilder {
 
     private static X509ExtendedKeyManager manager(
             PrivateKey key, X509Certificate certificate, List<X509Certificate> certificates) {
-        // Certificates outside the path are sent too: a peer may trust a cross-signed one.
+        // Also send the certificates that are not on the certification path, because a peer may need a cross-signed one
+        // to reach an authority that it trusts.
         Set<X509Certificate> chain = new LinkedHashSet<>(CertificateChains.path(certificate, certificates, List.of()));
         chain.addAll(certificates);
         return new SingleKeyManager(chain.toArray(X509Certificate[]::new), key);

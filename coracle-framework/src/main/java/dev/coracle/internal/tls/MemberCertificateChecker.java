@@ -114,8 +114,9 @@ public final class MemberCertificateChecker {
     }
 
     /**
-     * Logs the problems that have not been logged yet. CA:TRUE is logged but not reported as a warning, because it
-     * breaks nothing, and any warning makes {@code cluster status} fail, also in older versions.
+     * Logs the certificate problems that have not been logged yet. Also logs if the member's own certificate is marked
+     * as a certificate authority (CA:TRUE). That is not added to the member's warnings, because it breaks nothing, and
+     * any warning makes {@code cluster status} fail.
      */
     private void log(Set<String> found, List<List<X509Certificate>> paths) {
         Set<String> lines = new LinkedHashSet<>(found);
@@ -130,7 +131,10 @@ public final class MemberCertificateChecker {
         logged = lines;
     }
 
-    /** Checks dates and signers, and returns the path to the authority. */
+    /**
+     * Checks the validity periods and the signers of a certificate chain, and adds any problems to {@code found}.
+     * Returns the certification path from the chain's first certificate toward a trusted authority.
+     */
     private List<X509Certificate> checkChain(
             List<X509Certificate> chain, List<X509Certificate> authorities, Set<String> found) {
         List<X509Certificate> path = CertificateChains.path(chain, authorities);
@@ -151,8 +155,9 @@ public final class MemberCertificateChecker {
     }
 
     /**
-     * Returns whether a certificate has at most 30 days and at most a quarter of its lifetime left. cert-manager and
-     * ACME clients renew when a third is left, and an earlier warning would needlessly fail {@code cluster status}.
+     * Returns whether a certificate expires within 30 days, and has at most a quarter of its lifetime left. The second
+     * condition avoids false alarms for short-lived certificates, which cert-manager and ACME clients renew when a
+     * third of the lifetime is left.
      */
     private static boolean expiresSoon(X509Certificate certificate, Instant now) {
         Duration left = Duration.between(now, CertificateChains.end(certificate));

@@ -28,8 +28,8 @@ public final class ReloadableCredentials {
     private X509ExtendedKeyManager keys;
 
     /**
-     * The most recently loaded keys. They are not used while their certificate is outside its validity period and the
-     * current certificate is still valid.
+     * The most recently loaded keys. If their certificate is not yet valid or has expired, the previous keys stay in
+     * use for as long as those are valid.
      */
     private X509ExtendedKeyManager offeredKeys;
 
@@ -77,15 +77,18 @@ public final class ReloadableCredentials {
     }
 
     /**
-     * Replaces the keys as soon as the new certificate is within its validity period, or the current certificate no
-     * longer is.
+     * Supplies new keys. They replace the current keys as soon as the new certificate is valid, or the current
+     * certificate has become invalid.
      */
     public synchronized void offer(X509ExtendedKeyManager newKeys) {
         offeredKeys = newKeys;
         keys();
     }
 
-    /** Replaces the trusted authorities, unless all new ones have expired while a current one is still valid. */
+    /**
+     * Replaces the trusted authorities with new ones. The new authorities are ignored if all of them have expired while
+     * a current one is still valid.
+     */
     public synchronized void offer(X509ExtendedTrustManager newTrust) {
         List<X509Certificate> before = authorities();
         List<X509Certificate> after = List.of(newTrust.getAcceptedIssuers());

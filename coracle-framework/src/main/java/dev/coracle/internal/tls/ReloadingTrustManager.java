@@ -40,9 +40,9 @@ final class ReloadingTrustManager extends X509ExtendedTrustManager implements Re
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
         check(chain, trust -> trust.checkClientTrusted(chain, type, engine));
-        // Invalidate the session so that no resumption ticket is issued. A peer that resumes a session keeps its old
-        // certificate after a renewal, and would be refused for a day once that authority is removed. In TLS 1.2 it is
-        // too late to suppress the ticket here.
+        // Invalidate the TLS 1.3 session so that no resumption ticket is issued. A peer that resumed the session would
+        // keep using its old certificate after a renewal, and would be refused once that certificate's authority is
+        // removed. TLS 1.2 is excluded, because there the ticket can no longer be suppressed at this point.
         SSLSession session = engine == null ? null : engine.getHandshakeSession();
         if (session != null && session.getProtocol().equals("TLSv1.3")) {
             session.invalidate();

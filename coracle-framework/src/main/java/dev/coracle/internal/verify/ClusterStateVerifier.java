@@ -34,12 +34,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies that all members have the same state. Running on a member or a client, it prepares each member, appends a
- * marker entry at which they all pin their state, and polls for the digests. The marker entry closes a session that
- * cannot exist, so leaders of older releases accept it and their members apply it without effect.
+ * Verifies that all members have the same state. The verifier runs on a member or a client. It notifies each member,
+ * appends a marker entry to the log, and then polls the members for their digests. Each member captures its state and
+ * computes the digest when it applies the marker entry. The marker entry closes a session that cannot exist, so older
+ * releases accept it and apply it without effect.
  *
- * <p>If pinning hangs, the marker entry would hang all members simultaneously. One member therefore tries pinning
- * first.
+ * <p>If the application's code for capturing the state hangs, the marker entry would make all members hang at once.
+ * That code is therefore tested on one member first.
  */
 public final class ClusterStateVerifier {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -50,8 +51,8 @@ public final class ClusterStateVerifier {
     private final long clusterId;
     private final long deadlineNanos;
     /**
-     * The timeout for committing the marker entry, and for a member that is unresponsive or has not reached that entry.
-     * It leaves time for the later steps.
+     * The timeout for each intermediate step of a verification, such as committing the marker entry or waiting for an
+     * unresponsive member. It is shorter than the overall timeout, so that time remains for the later steps.
      */
     private final long patienceNanos;
     /** Identifies this verification. The value only needs to differ from those of other verifications. */
@@ -107,8 +108,8 @@ public final class ClusterStateVerifier {
     }
 
     /**
-     * Asks one candidate to pin its state as a trial. Skips candidates that are down, stuck in other code, or running
-     * an older version.
+     * Asks one member to capture its state, as a test that the application's code does not hang. Members that are down,
+     * busy in other code, or running an older version are skipped in favor of the next candidate.
      */
     private void tryPin(List<Member> candidates, Runnable next, Consumer<String> onSilence) {
         if (candidates.isEmpty()) {
@@ -178,8 +179,8 @@ public final class ClusterStateVerifier {
     }
 
     /**
-     * Tells each member to expect the marker entry, and waits until {@code untilNanos} for any snapshots in progress to
-     * finish.
+     * Tells each member that a verification is about to append its marker entry to the log. Then waits, at most until
+     * {@code untilNanos}, for the members to finish any snapshots in progress.
      */
     private void prepare(List<Member> members, long untilNanos, Consumer<Map<Long, DigestReply>> next) {
         askAll(members, member -> ask(member, true).exceptionally(ClusterStateVerifier::failure), prepared -> {
@@ -205,9 +206,11 @@ public final class ClusterStateVerifier {
     }
 
     /**
-     * Completes {@code result} with a member's final response, or polls the member again.
+     * Handles a member's report of its progress in the verification. Completes {@code result} if the member has
+     * finished or failed, and otherwise polls the member again.
      *
-     * @param sinceNanos the time at which the marker entry was committed, or the member was last seen writing
+     * @param sinceNanos the time at which the verification's marker entry was committed, or at which the member last
+     *     reported that it was computing its digest
      */
     private void onReply(Member member, DigestReply reply, long sinceNanos, CompletableFuture<DigestReply> result) {
         switch (reply.stage()) {

@@ -12,8 +12,8 @@ final class DigestComparison {
     private DigestComparison() {}
 
     static Verification of(Map<Long, DigestReply> replies) {
-        // Compare at the lowest index. A retry can append the marker entry twice, and a member that skipped the first
-        // by installing a snapshot pins at the second.
+        // Compare the digests at the lowest reported index. Indexes can differ if a retry appended the marker entry
+        // twice, and a member missed the first entry because it installed a snapshot.
         long index = replies.values().stream()
                 .filter(reply -> reply.stage() == DigestReply.Stage.DONE)
                 .mapToLong(DigestReply::index)

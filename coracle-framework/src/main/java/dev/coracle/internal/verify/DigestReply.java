@@ -6,11 +6,13 @@ import dev.coracle.internal.bytes.ByteWriter;
 import java.util.List;
 
 /**
- * The response to {@code CallKind.DIGEST}, which reports one member's progress in a verification.
+ * The response to {@code CallKind.DIGEST}, which reports one member's progress in a verification of the members'
+ * states.
  *
- * @param text the digest if done, or the reason for a failure
- * @param index the index of the verification's marker entry, if done
- * @param members the IDs of all members at that index, if done
+ * @param text the digest of the member's state if the stage is {@code DONE}, or the reason for the failure if it is
+ *     {@code FAILED}
+ * @param index the log index at which the state was captured, if the stage is {@code DONE}
+ * @param members the IDs of all members at that index, if the stage is {@code DONE}
  */
 record DigestReply(Stage stage, String text, long index, List<Long> members, boolean pinningChecked) {
     enum Stage {

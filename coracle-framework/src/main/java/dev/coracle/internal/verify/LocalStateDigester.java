@@ -21,20 +21,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs one member's part of a verification: pins the state when the expected marker entry is applied, and hashes it
- * on a worker thread. Other marker entries, such as those replayed after a restart, are ignored. A new verification
+ * Performs one member's part of a verification, which compares the members' states at one log index. The member is told
+ * in advance to expect a marker entry. When it applies that entry, it captures its state, and hashes the state on a
+ * worker thread. Unexpected marker entries, such as those replayed after a restart, are ignored. A new verification
  * replaces the previous one. Thread-safe.
  *
- * <p>A snapshot that is not properly pinned could be wrong in the same way on all members. To detect this, the members
- * write their snapshots at different times within an election timeout, so their digests differ if later commands leak
- * in.
+ * <p>The verification also detects a state machine whose snapshots are not isolated from later commands. To expose that
+ * bug, each member waits for a different part of an election timeout before it hashes the captured state. If later
+ * commands leak into the state, the digests then differ.
  */
 public final class LocalStateDigester {
     private static final int CLOSE_WAIT_SECONDS = 5;
 
     /**
-     * The maximum number of election timeouts for which regular snapshots are deferred while the marker entry is
-     * awaited. The verifier may be gone, or committing the entry may itself require a snapshot.
+     * The maximum number of election timeouts for which regular snapshots are postponed while this member waits for a
+     * verification's marker entry. The wait is limited because the entry may never arrive, or because committing it may
+     * itself require a snapshot.
      */
     private static final int DEFERRAL_ELECTION_TIMEOUTS = 3;
 
@@ -47,13 +49,13 @@ public final class LocalStateDigester {
     private final World.Worker worker;
     private final MemberTiming timing;
 
-    /** The lock that is held while the worker writes a pinned state. */
+    /** The lock that the worker thread holds while it serializes and hashes the captured state. */
     private final ReentrantLock writing = new ReentrantLock();
 
     private volatile @Nullable Job current;
     /**
-     * The pinned state that is waiting to be written. The thread that removes the state must close it and release the
-     * permit.
+     * The captured state that is waiting to be hashed, or null. The thread that takes the state from this reference
+     * must close it and release the {@code StatePinPermit}.
      */
     private final AtomicReference<StateMachine.@Nullable PinnedState> pinned = new AtomicReference<>();
 
@@ -116,10 +118,10 @@ public final class LocalStateDigester {
     }
 
     /**
-     * Pins the state and starts to write it, as a test that this application code does not hang. Called on the applier
-     * thread.
+     * Captures the state and starts to serialize it, in order to test that the application's code for this does not
+     * hang. Called on the applier thread.
      *
-     * @return false if the test was skipped because another state is pinned
+     * @return false if the test was skipped because a snapshot or another verification has already captured the state
      */
     public boolean tryPin(Runnable onReturned) {
         if (!permit.tryAcquire()) {
@@ -139,8 +141,8 @@ public final class LocalStateDigester {
     }
 
     /**
-     * Returns whether the member is waiting for the application to pin its state, as reported in
-     * {@code MemberList.pinning}.
+     * Returns whether the application's code that captures the state for a snapshot or verification is currently
+     * running.
      */
     public boolean isPinning() {
         return permit.isPinning();
@@ -201,7 +203,10 @@ public final class LocalStateDigester {
             return permit.isHeld() ? DigestReply.WRITING : progress;
         }
 
-        /** Pins the state, or releases the permit and returns false. */
+        /**
+         * Captures the state machine's state for hashing, and returns true. If that fails, releases the
+         * {@code StatePinPermit} and returns false.
+         */
         boolean pin() {
             progress = DigestReply.WRITING;
             permit.setPinning(true);
@@ -249,7 +254,10 @@ public final class LocalStateDigester {
             }
         }
 
-        /** Runs application code. If the code throws, marks this job as failed and returns false. */
+        /**
+         * Runs application code, and returns whether it completed normally. If the code throws, this member's part of
+         * the verification is marked as failed.
+         */
         private boolean guarded(String action, Runnable step) {
             try {
                 ApplicationCodeGuard.run(Runnable::run, step);

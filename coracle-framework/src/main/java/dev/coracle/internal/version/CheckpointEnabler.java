@@ -38,8 +38,8 @@ public final class CheckpointEnabler {
     }
 
     /**
-     * Tries to require checkpoints once per election timeout while this member is the leader, until any member has
-     * succeeded.
+     * While this member is the leader, tries once per election timeout to make the cluster require checkpoint support.
+     * Polling ends once the cluster requires it.
      */
     public void poll() {
         if (replica.required().covers(CompatibilityVersion.CHECKPOINTS)) {

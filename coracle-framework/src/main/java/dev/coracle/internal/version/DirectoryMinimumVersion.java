@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the lowest version that may run in this member's data directory (the floor). Raising the floor prevents a
- * rollback to older versions. A member adds a node to the cluster only after raising that node's floor to its own, so a
- * floor that all members have also holds for future members.
+ * Manages the lowest version that may run in this member's data directory, which is called the floor. Raising the floor
+ * prevents a rollback to older versions. Before a leader adds a node to the cluster, it raises that node's floor to its
+ * own. Therefore, once all current members have a certain floor, all future members will have it too.
  */
 public final class DirectoryMinimumVersion implements NewMemberCompatibilityCheck {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -42,14 +42,15 @@ public final class DirectoryMinimumVersion implements NewMemberCompatibilityChec
     private final World.Worker worker;
 
     /**
-     * The number of member additions in progress. An addition is counted before it reads the floor, and a raise reads
-     * the count after writing the floor, so neither can miss the other.
+     * The number of member additions in progress on this member. An addition increments the counter before it reads the
+     * directory's minimum version, and a change of that version reads the counter after writing. Either the addition
+     * sees the new version, or the change sees the addition.
      */
     private final AtomicInteger additions = new AtomicInteger();
 
     /**
-     * The floor updates that are queued for the worker. Requests for the same version share one update, so that they do
-     * not pile up behind a hanging disk.
+     * The pending updates of the directory's minimum version, by the requested version. Requests for the same version
+     * share one update, so that they do not pile up if the disk hangs.
      */
     private final Map<CompatibilityVersion, CompletableFuture<VersionCall.Answer>> writes = new ConcurrentHashMap<>();
 
@@ -116,8 +117,8 @@ public final class DirectoryMinimumVersion implements NewMemberCompatibilityChec
     }
 
     /**
-     * Writes the new minimum version. Returns the reason why the cluster cannot rely on it, or an empty string on
-     * success.
+     * Writes a new minimum version to the data directory. Returns an empty string on success. Otherwise returns the
+     * reason why this member cannot guarantee that minimum yet.
      */
     private String write(CompatibilityVersion floor) {
         if (directory.member().state() == ClusterFile.State.NEW) {
@@ -134,9 +135,9 @@ public final class DirectoryMinimumVersion implements NewMemberCompatibilityChec
     }
 
     /**
-     * Checks this member against the version that the applied log requires, and raises the directory's minimum version
-     * if it is lower. That happens only if the directory is an older copy, or was restored by an older tool. Called on
-     * the applier thread, where an exception stops the member.
+     * Handles the minimum version that the cluster requires according to the applied log. Throws if this member is too
+     * old, which stops the member. Also raises the data directory's minimum version if it is lower, which happens if
+     * the directory is an old copy or was restored by an older tool. Called on the applier thread.
      */
     public void onRequired(CompatibilityVersion required) {
         if (!own.covers(required)) {

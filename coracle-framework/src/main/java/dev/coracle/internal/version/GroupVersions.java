@@ -24,20 +24,25 @@ public interface GroupVersions {
     /** Returns whether a majority of the current voters has reported its version. */
     boolean isMajorityKnown();
 
-    /** Returns the ID of another member whose last reported version does not support checkpoints, if there is one. */
+    /**
+     * Returns the ID of another member that last reported keeping its state on the heap, and that therefore cannot read
+     * checkpoints. Returns empty if there is none.
+     */
     OptionalLong anyOnHeap();
 
     /**
      * Runs {@code send} unless a member is known to be older than {@code needed}, in which case {@code reply} fails.
-     * This check is for format levels that are too low to be required through the log. Such commands worked before
-     * members reported their versions, even with a member down, so an unknown version does not block them.
+     * This weaker check is used for the earliest format levels, which a cluster cannot require through its log. A
+     * member whose version is unknown does not block the command, because these commands have always worked while a
+     * member was down.
      */
     void unlessAnyIsOlder(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable send);
 
     /**
-     * Finds the version that the cluster may require without an operator, because no older release has run in the cluster. Calls
-     * {@code next} on any thread within an election timeout: with {@link CompatibilityVersion#NONE} if a release below level 8 may have run, and with
-     * an empty result if a member does not respond.
+     * Determines the highest version that the cluster may require without an operator's confirmation, by asking the
+     * initial members whether an older release has ever run in the cluster. Passes the result to {@code next} within an
+     * election timeout, on any thread. The result is {@link CompatibilityVersion#NONE} if a release below format level
+     * 8 may have run, and empty if a member does not respond.
      */
     void askFounders(Consumer<Optional<CompatibilityVersion>> next);
 }

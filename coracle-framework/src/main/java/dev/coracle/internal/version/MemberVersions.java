@@ -190,8 +190,8 @@ public final class MemberVersions implements GroupVersions {
     }
 
     /**
-     * Stores which members run format level 1, so that they stay protected from newer commands if they are down when
-     * this member restarts.
+     * Records in the data directory which members run format level 1. If such a member is down when this member
+     * restarts, the record still prevents commands that it could not apply.
      */
     private void persist() {
         try {

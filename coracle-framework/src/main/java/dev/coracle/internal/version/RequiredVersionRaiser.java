@@ -27,19 +27,20 @@ import org.slf4j.LoggerFactory;
  * Raises the minimum version that the cluster requires. The leader takes these steps:
  *
  * <ol>
- *   <li>It asks all members for their versions. If any is too old, nothing has changed, and a rollback is still
- *       possible.
- *   <li>It raises the {@link DirectoryMinimumVersion} of each member. After responding, a member no longer adds older nodes.
- *   <li>It commits a no-op entry, which settles every member addition that was proposed earlier.
- *   <li>It checks that no member was added. From here on, all present and future members have the floor.
- *   <li>It commits the requirement, which is now safe however late that happens and whichever member is the leader by
- *       then.
+ *   <li>It asks all members for their versions. If any member is too old, the request fails and nothing has changed.
+ *   <li>It has each member record the new minimum in its data directory; see {@link DirectoryMinimumVersion}. From then
+ *       on, that member can neither be rolled back nor add older nodes to the cluster.
+ *   <li>It commits a no-op entry, so that every earlier proposal to add a member is either committed or lost.
+ *   <li>It checks that no member was added in the meantime. All present and future members now have the required
+ *       version.
+ *   <li>It commits an entry with the new minimum version. This is safe however late the entry is committed, and
+ *       whichever member is the leader by then.
  * </ol>
  */
 public final class RequiredVersionRaiser implements RequireVersionTask.Leader {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    /** A no-op entry: every release applies the update of a non-member without effect. */
+    /** An entry that has no effect in any release, because it updates the address of a member that does not exist. */
     private static final EntryEnvelope.RecordMember BARRIER = new EntryEnvelope.RecordMember(RawNode.NONE, "", 0);
 
     private final DirectoryMinimumVersion floor;
@@ -78,8 +79,8 @@ public final class RequiredVersionRaiser implements RequireVersionTask.Leader {
     }
 
     /**
-     * Joins the attempt to require this version that is in progress, or starts one. The future completes with the
-     * failure, or empty on success.
+     * Starts an attempt to make the cluster require the given version, or joins the attempt that is already in
+     * progress. The future completes with the failure, or with an empty result on success.
      */
     private CompletableFuture<Optional<Failure>> shared(CompatibilityVersion needed, LeaderTaskContext local) {
         CompletableFuture<Optional<Failure>> outcome = new CompletableFuture<>();
@@ -95,7 +96,8 @@ public final class RequiredVersionRaiser implements RequireVersionTask.Leader {
             synchronized (running) {
                 running.remove(needed);
             }
-            // Complete the requests in order. A single shared future would release the newest command first.
+            // Complete the waiting requests oldest first, so that their commands keep their order. With one shared
+            // future, the callbacks would run newest first.
             waiting.forEach(request -> request.complete(failure));
         };
         new Round(

@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
  * ignore trailing bytes.
  */
 public final class VersionCall {
-    /** The number of attempts per call. The first two calls to a restarted node may use dead connections. */
+    /**
+     * The number of attempts per call. Three are needed because the first two calls to a restarted node may each use a
+     * dead connection.
+     */
     private static final int ATTEMPTS = 3;
 
     /**
@@ -114,8 +117,9 @@ public final class VersionCall {
     }
 
     /**
-     * Determines whether a node that does not support the version call runs format level 1 or 2. Only level 2 knows
-     * {@code IDENTIFY_JOINER}, although it refuses that call unless it is joining.
+     * Determines whether a node that does not support the version call runs format level 1 or 2, by sending it an
+     * {@code IDENTIFY_JOINER} call. A level 1 node reports that call as unknown. A level 2 node either responds, or
+     * refuses it for a different reason.
      */
     private CompletableFuture<Answer> askReleased(String address) {
         return send(address, CallKind.IDENTIFY_JOINER, new byte[0], ATTEMPTS).handle((reply, error) -> {

@@ -17,8 +17,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a command be sent only if every member's version can apply it. Each member or client that handles a command runs
- * this check, because an older leader does not know what a newer command requires. Thread-safe.
+ * Allows a command to be sent only if every member runs a version that can apply it. The check runs on each client or
+ * member that handles the command, not just on the leader, because an older leader does not know what a newer command
+ * requires. Thread-safe.
  */
 public final class VersionGate {
     private final LeaderRoute route;
@@ -95,8 +96,9 @@ public final class VersionGate {
     }
 
     /**
-     * Converts a failure to require a version into the command's failure. The outcome is never unknown, because the
-     * command itself was not sent.
+     * Converts the failure of a request to raise the cluster's minimum version into a failure of the command that
+     * needed that version. The result always says that the command was not applied, because the command itself was
+     * never sent.
      */
     private static Failure forCommand(CompatibilityVersion needed, Failure failure) {
         if (RpcCalls.isUnknownKind(CallKind.REQUIRE_VERSION, failure.text())) {
@@ -116,8 +118,9 @@ public final class VersionGate {
     }
 
     /**
-     * Returns the failure for a command that some member cannot apply. It reuses {@code REFUSED_TRANSFER}, which every
-     * release reports immediately as a retryable refusal. Older releases would not know a new failure kind.
+     * Returns the failure for a command that some member's version cannot apply. The failure has the kind
+     * {@code REFUSED_TRANSFER}, although no transfer is involved, because every release reports that kind to the
+     * application immediately as a retryable refusal.
      */
     static Failure refusal(CompatibilityVersion needed, String obstacles) {
         return ReplyCallbacks.failure(
