@@ -112,7 +112,8 @@ public final class RaftHost implements AutoCloseable {
         requireType(name, declared.type().name(), type);
         KnownShards known = shards.get(name);
         if (known == null || known.isDeleted().getAsBoolean()) {
-            // Look up the slots before creating the clients, so that no client is older than its slot.
+            // Look up each shard's replica state (slot) before creating the clients. With the opposite order, a shard
+            // could be deleted and re-created in between, and the cache would keep a client of the deleted shard.
             List<ReplicaSlot> slots = GroupNames.ofSet(name, declared.shards()).stream()
                     .map(this::slot)
                     .toList();
@@ -180,7 +181,7 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    @SuppressWarnings("unchecked") // The service and the settings come from one GroupType.
+    @SuppressWarnings("unchecked") // Safe: both come from the same GroupType.
     private static <C, R extends @Nullable Object, S extends StateMachine<C, R>> @Nullable
             GroupService<C, R, S> serviceOf(GroupEngine<C, R, S> engine) {
         return (GroupService<C, R, S>) engine.settings().service;
@@ -473,8 +474,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private void backup(GroupSelection selection, OutputStream out) throws IOException, StorageException {
-        // Groups with assigned hosts may be available even when the catalogue cannot be read, so back them up through a
-        // client.
+        // If a selected group runs on only some hosts, back up through a client, which can fetch the group from those
+        // hosts. This works even when the cluster's list of groups cannot be read.
         if (!host.root().node().hasStopped()
                 && host.replicas().slots().stream()
                         .map(ReplicaSlot::row)

@@ -35,16 +35,17 @@ public interface Entity<S> extends EntityView<S> {
     <K, V> Table.Rows<K, V> table(Table<K, V> table);
 
     /**
-     * Returns the current time on the leader's clock, which is checked against the clocks of the other hosts. In a
-     * timer's command, the result is never earlier than the timer's due time. The time can go backward after a leader
-     * change.
+     * Returns the current time on the leader's wall clock. The leader compares its clock with those of the other hosts
+     * to guard against a wrong setting. In a timer's command, the result is never earlier than the timer's due time.
+     * The time can go backward after a leader change.
      */
     Instant now();
 
     /**
-     * Returns the minimum {@code applicationVersion} that the cluster requires; no host can run an older version
-     * anymore. Older versions cannot read a record in which a newly added field is set, so a command should check this
-     * version before it sets such a field.
+     * Returns the minimum {@code applicationVersion} that every host in the cluster is guaranteed to run.
+     *
+     * <p>If a release adds a field to a record, older releases cannot read values in which that field is set. A command
+     * should therefore set the field only if this method returns at least the version that added it.
      */
     int requiredApplicationVersion();
 
@@ -64,8 +65,8 @@ public interface Entity<S> extends EntityView<S> {
     void schedule(String name, Instant time, Command<S, ?> command);
 
     /**
-     * Cancels this entity's timer with the given name, even if the timer is already due or is parked after a failure.
-     * Does nothing if there is no such timer.
+     * Cancels this entity's timer with the given name, even if the timer is already due, or has failed and is waiting
+     * for a retry. Does nothing if there is no such timer.
      */
     void cancel(String name);
 
@@ -74,18 +75,19 @@ public interface Entity<S> extends EntityView<S> {
      * its result or refusal is ignored. Messages from this entity to one recipient run in the order in which they were
      * sent.
      *
-     * <p>A message is limited to about 60 KiB. If no host has added the recipient's type yet, the message waits until
-     * one does.
+     * <p>A message is limited to about 60 KiB. If the recipient's entity type is not registered on any host yet, the
+     * message waits until a host registers it.
      */
     <T> void send(EntityType<T> type, String key, Command<T, ?> command);
 
     /**
      * Sends a command as a one-way message to an entity in the same cluster, with a compensating command in case it
      * fails. The message takes effect exactly once, in the order in which this entity sent messages to the recipient.
+     * Both commands together are limited to about 60 KiB.
      *
      * @param refund the compensating command, which runs on this entity if the recipient refuses the message or the
-     *     message cannot be delivered. It counts toward the message's size limit of about 60 KiB. If it is refused too,
-     *     it is {@linkplain ParkedWork parked}
+     *     message cannot be delivered. If this entity refuses the compensating command, that command is
+     *     {@linkplain ParkedWork parked} for a later retry
      */
     <T> void send(EntityType<T> type, String key, Command<T, ?> command, Command<S, ?> refund);
 

@@ -45,41 +45,48 @@ public interface EntityAdmin {
     /**
      * Inspects the entity with the given key, which need not exist.
      *
-     * @return a future that completes with the entity's state, timers and parked work in printable form
+     * @return a future that completes with a printable report of the entity's state, its timers, and its failed or
+     *     paused timers and messages
      */
     CompletableFuture<EntityReport> inspect(String key);
 
     /**
-     * Lists the timers and messages of all shards that have failed or are paused.
+     * Lists the timers and messages that have failed or are paused (parked work), across all shards.
      *
-     * @param after the ID after which the page starts, or an empty string for the first page
+     * @param after the {@link ParkedWork#id} after which the page starts, or an empty string for the first page
      * @param limit the maximum number of entries
-     * @return a future that completes with one page of parked work, keyed by ID
+     * @return a future that completes with one page of timers and messages, keyed by ID
      */
     CompletableFuture<Page<String, ParkedWork>> parked(String after, int limit);
 
     /**
-     * Retries a parked timer or message immediately, even if its command class is paused. Does not wait for the
-     * outcome of the retry. If the work caused an automatic pause and now returns, that pause ends.
+     * Retries a failed or paused (parked) timer or message immediately, even if its command class is paused. This
+     * method does not wait for the outcome of the retry.
+     *
+     * <p>If Coracle had paused the command class automatically because of this timer or message, and the command now
+     * runs to its end, that pause is lifted.
      *
      * @param id the {@link ParkedWork#id} of the timer or message
-     * @return a future that completes with true if work with this ID was parked
+     * @return a future that completes with true if a parked timer or message had this ID
      */
     CompletableFuture<Boolean> repeat(String id);
 
     /**
-     * Permanently discards a parked timer or message. If a discarded message has a compensating command (refund), that
-     * command runs on the sender.
+     * Permanently discards a failed or paused (parked) timer or message. If a discarded message has a compensating
+     * command, that command runs on the sender.
      *
      * @param id the {@link ParkedWork#id} of the timer or message
-     * @return a future that completes with true if work with this ID was parked
+     * @return a future that completes with true if a parked timer or message had this ID
      */
     CompletableFuture<Boolean> discard(String id);
 
     /**
-     * Pauses the timers and messages of a command class in all shards, until {@link #resume} is called. They are parked
-     * when they become due, and later messages to the same entity wait behind a parked message. Calls are not affected.
-     * The cluster must require level 9.
+     * Pauses all timers and messages whose command has the given class, in all shards, until {@link #resume} is called.
+     * Commands that clients call directly are not affected.
+     *
+     * <p>When such a timer or message becomes due, it is set aside as {@link ParkedWork} instead of being run. A paused
+     * message also blocks later messages to the same entity. This operation is available only after the cluster's
+     * minimum data format version (format level) has been raised to 9.
      *
      * @param commandClass the simple name of the class, or {@link #ALL_CLASSES}
      * @return a future that completes when all shards have stored the pause. If it fails, some shards may be paused
@@ -89,8 +96,9 @@ public interface EntityAdmin {
     }
 
     /**
-     * Ends the pause of a command class in all shards, whether an operator or Coracle paused it. The class remains
-     * paused while {@link #ALL_CLASSES} is paused.
+     * Resumes the timers and messages whose command has the given class, in all shards. This ends both a pause by an
+     * operator and an automatic pause. A pause of {@link #ALL_CLASSES} still applies to the class until that pause is
+     * ended too.
      *
      * @param commandClass the simple name of the class, or {@link #ALL_CLASSES} to end every pause
      * @return a future that completes with true if a pause has ended
@@ -100,9 +108,9 @@ public interface EntityAdmin {
     }
 
     /**
-     * Lists the command classes that are paused in any shard.
+     * Lists the command classes whose timers and messages are paused in at least one shard.
      *
-     * @return a future that completes with the sorted names, which may include {@link #ALL_CLASSES}
+     * @return a future that completes with the sorted class names, which may include {@link #ALL_CLASSES}
      */
     default CompletableFuture<List<String>> paused() {
         throw new UnsupportedOperationException("paused");

@@ -35,7 +35,7 @@ public interface EntityRef<S> {
      * change, the call is retried automatically.
      *
      * <p>Idempotency keys are scoped to one entity. If the command throws an exception other than {@link Refusal}, the
-     * key stays unused.
+     * idempotency key is not recorded, so a retry runs the command again.
      *
      * @return a future that completes with the command's result
      */

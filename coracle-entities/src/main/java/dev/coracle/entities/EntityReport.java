@@ -11,8 +11,8 @@ import java.util.Optional;
  * @param key the entity's key
  * @param shard the name of the entity's shard, such as {@code accounts/3}
  * @param state the entity's state, or empty if the entity does not exist
- * @param timers the entity's first 100 timers, keyed by name, including parked timers
- * @param parked the entity's first 100 parked timers and messages, keyed by ID
+ * @param timers the entity's first 100 timers, keyed by name, including failed and paused ones
+ * @param parked the entity's first 100 failed or paused timers and messages, keyed by ID
  */
 public record EntityReport(
         String key, String shard, Optional<String> state, Page<String, Timer> timers, Page<String, ParkedWork> parked) {

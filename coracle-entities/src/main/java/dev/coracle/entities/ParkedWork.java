@@ -3,21 +3,23 @@ package dev.coracle.entities;
 import java.time.Instant;
 
 /**
- * A timer or message that has failed, or whose command class is paused. Failed work is retried with increasing
- * backoff, so deploying a fix is enough to resolve it. Paused work waits for {@link EntityAdmin#resume}.
+ * A timer or message that has been set aside (parked), because its command failed or its command class is paused. A
+ * failed command is retried automatically with increasing backoff, so deploying a fix is enough to resolve it. A paused
+ * command waits for {@link EntityAdmin#resume}.
  *
  * <p>The strings come from the application and may contain any characters. Later versions may add record components, so
  * use the accessors rather than the constructor or record patterns.
  *
- * @param id the ID to pass to {@link EntityAdmin} to retry or discard the work
+ * @param id the ID to pass to {@link EntityAdmin} to retry or discard the timer or message
  * @param key the key of the entity on which the command runs
- * @param kind whether the work is a timer, a message or a compensating command
- * @param source the timer's name, or the other entity of the message as {@code TYPE/KEY}
+ * @param kind whether this is a timer, a message or a compensating command
+ * @param source for a timer, its name. For a message, its sender, and for a compensating command, the original
+ *     recipient, both as {@code TYPE/KEY}
  * @param command the command in printable form
  * @param reason the reason for the most recent failure
- * @param attempts the number of failed attempts; 0 if the work is parked only because its class is paused
+ * @param attempts the number of failed attempts; 0 if the command is parked only because its class is paused
  * @param endedLeaders the number of consecutive attempts during which the leader hung, crashed or was replaced
- * @param since the time at which the work was parked
+ * @param since the time at which the timer or message was parked
  * @param nextAttempt the time of the next retry, or {@link #WHEN_RESUMED}
  * @param waiting the number of later messages that are blocked behind this one
  */
@@ -33,16 +35,28 @@ public record ParkedWork(
         Instant since,
         Instant nextAttempt,
         long waiting) {
-    /** The {@link #nextAttempt} of work whose command class is paused. */
+    /**
+     * The value of {@link #nextAttempt} for a timer or message whose command class is paused. It means that there is no
+     * retry until the class is resumed.
+     */
     public static final Instant WHEN_RESUMED = Instant.parse("9999-12-31T23:59:59Z");
 
-    /** The kind of parked work. */
+    /**
+     * Tells whether the failed or paused command belongs to a timer, belongs to a message, or is a compensating
+     * command.
+     */
     public enum Kind {
-        /** A timer. It does not block any other work. */
+        /** A timer. While it waits for a retry, the entity's other timers and messages keep running. */
         TIMER,
-        /** A message. It blocks later messages to the same entity, which wait on disk. */
+        /**
+         * A message from another entity. While it waits for a retry, later messages to the same entity are blocked and
+         * stay queued on disk.
+         */
         MESSAGE,
-        /** A compensating command (refund) of a message. It does not block any other work. */
+        /**
+         * A compensating command, which runs on the sender of a message that was refused or undeliverable. While it
+         * waits for a retry, the entity's other timers and messages keep running.
+         */
         REFUND
     }
 }

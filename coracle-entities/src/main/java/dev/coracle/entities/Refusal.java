@@ -26,14 +26,15 @@ public final class Refusal extends RuntimeException {
     public static final String KEY_REUSED = "key-reused";
 
     /**
-     * The code that a compensating command receives if its message could not be delivered: the recipient's shards no
-     * longer exist, or an operator discarded the message.
+     * The refusal code for a message that could not be delivered, because the recipient's shards no longer exist or an
+     * operator discarded the message. The sender's compensating command gets this code from
+     * {@link Entity#refundReason}.
      */
     public static final String UNDELIVERED = "undelivered";
 
     /**
-     * The code that a compensating command receives if the recipient's shards were deleted with all their data. The
-     * message may have run before the deletion.
+     * The refusal code for a message whose recipient's shards were deleted with all their data. The message may have
+     * run before the deletion. The sender's compensating command gets this code from {@link Entity#refundReason}.
      */
     public static final String SHARDS_DELETED = "shards-deleted";
 

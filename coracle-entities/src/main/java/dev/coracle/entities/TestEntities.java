@@ -82,7 +82,10 @@ public final class TestEntities {
         return new EntityClient<>(EntitySchema.of(type), shards.router(type.name()), null);
     }
 
-    /** Returns the administrative client for an entity type, with which a test can inspect timers and parked work. */
+    /**
+     * Returns the administrative client for an entity type, with which a test can inspect pending timers, and failed or
+     * paused timers and messages.
+     */
     public EntityAdmin admin(EntityType<?> type) {
         return new EntityAdminClient(shards.router(type.name()));
     }
@@ -98,8 +101,8 @@ public final class TestEntities {
     }
 
     /**
-     * Advances the simulated clock by the given duration. Timers fire, parked work is retried, and idempotency keys
-     * expire as their times are reached.
+     * Advances the simulated clock by the given duration. As their times are reached, timers fire, failed timers and
+     * messages are retried, and idempotency keys expire.
      */
     public void advance(Duration time) {
         shards.advance(time);

@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import java.util.Objects;
 
 /**
- * A condition of a transaction, which compares one attribute of the keys in a span with a given value. Every key in the
- * span must satisfy the condition. If the span contains no keys, all numeric attributes count as 0, and every
- * comparison of values is false.
+ * A condition of a transaction, which compares one attribute of each key in a span (a single key or a key range) with a
+ * given operand. Every key in the span must satisfy the condition. If the span contains no keys, a numeric attribute is
+ * treated as 0, and a comparison of the value is false.
  *
  * @param number the operand for every target except {@link Target#VALUE}
  * @param value the operand for {@link Target#VALUE}

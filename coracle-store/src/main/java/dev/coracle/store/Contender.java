@@ -9,13 +9,15 @@ import org.jspecify.annotations.Nullable;
  * characters, so escape them for display.
  *
  * @param token a holder's fencing {@link Hold#token}, or the revision at which a waiter joined the queue
- * @param lease the ID of the lease on the contender's key, or 0 if the key was written without a lease
+ * @param lease the ID of the lease attached to the store key that represents this contender, or 0 if that key has no
+ *     lease
  * @param process the {@link Store.Builder#processName}, or the host name of a ShedLock holder; null if the process has
  *     not identified itself
- * @param since when a holder acquired the lock, by its own clock. Another process reports this about a second after
- *     acquiring, and the value is null until then. It is also null for waiters, for holders of {@link Origin#UNKNOWN},
- *     and while the store is full. For ShedLock, it is estimated from the lease, may be too late after members have
- *     restarted, and is null once the lock was extended or its task has ended
+ * @param since the time at which a holder acquired the lock, by the holder's clock, or null if it is unknown. A holder
+ *     in another process publishes this time about a second after acquiring the lock, unless the store is full. The
+ *     time is always null for waiters and for holders of {@link Origin#UNKNOWN}. For a ShedLock holder, the time is
+ *     estimated from the lease, and may be too late if members have restarted; it is null once the lock has been
+ *     extended or its task has ended
  * @param reader whether the contender holds or wants the read lock of a read-write lock
  * @param value for the leader of an election, the first 200 characters of its value; otherwise empty
  */
@@ -29,7 +31,10 @@ public record Contender(
         String value) {
     /** The kind of client that holds or waits for a lock. */
     public enum Origin {
-        /** A {@link Store} that has published its process name, and that notices when its lock's key is deleted. */
+        /**
+         * A process that uses Coracle's {@link Store} API and has published its process name. Such a process notices
+         * automatically if its lock is force-released.
+         */
         NAMED,
         /** A scheduled task that locks through ShedLock. */
         SHEDLOCK,
@@ -41,8 +46,8 @@ public record Contender(
     }
 
     /**
-     * Returns a warning for an operator who is about to force-release this holder's lock, or an empty optional if the
-     * holder will notice the loss automatically.
+     * Returns a warning to show to an operator before force-releasing this holder's lock, if the holder may not notice
+     * that it has lost the lock. Otherwise returns an empty optional.
      */
     public Optional<String> warning() {
         return switch (origin) {

@@ -66,11 +66,12 @@ public interface Election {
      * the thread is interrupted, and this method campaigns again after the task has ended. If the task ends while this
      * process is still the leader, this method resigns and then returns, or rethrows the task's exception.
      *
-     * <p>To stop this method, interrupt its thread. After a loss of leadership, the application's interrupt is
-     * recognized only as a second interrupt: the task throws {@link InterruptedException} while the thread's interrupt
-     * flag is also set. A task should therefore propagate the exception without setting the flag again. Two interrupts
-     * that the task has not yet consumed count as one, and this method then campaigns again. Closing the store always
-     * stops it.
+     * <p>To stop this method, interrupt its thread or close the store.
+     *
+     * <p>A task should propagate {@link InterruptedException} without setting the thread's interrupt flag again. After
+     * a loss of leadership, this method attributes the exception to its own interrupt, and treats a flag that is still
+     * set as the application's request to stop. If both interrupts arrive before the task notices either, the
+     * application's interrupt is missed and this method campaigns again. Closing the store always stops it.
      *
      * @param value the value to publish while this process is the leader
      */

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A change to one key, as reported by a watch.
  *
- * @param entry the key's entry after the change. For a deletion, only the key and the mod revision are set, and the
- *     latter is the revision of the deletion
+ * @param entry the key's entry after the change. For a deletion, the entry contains only the key, and the revision of
+ *     the deletion as its {@code modRevision}
  * @param previous the key's entry before the change; null if there was none, it was not requested, or it has been
  *     compacted
  */

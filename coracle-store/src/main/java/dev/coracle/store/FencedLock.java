@@ -27,24 +27,27 @@ public interface FencedLock extends Lock {
     Hold acquire() throws InterruptedException;
 
     /**
-     * Blocks until this lock is acquired or the timeout expires. Even with a shorter timeout, this method waits up to
-     * two seconds for the cluster's first response. Until the cluster has responded to one of this process's attempts,
-     * each step may take the whole request timeout.
+     * Blocks until this lock is acquired or the timeout expires.
      *
-     * @return the hold, or an empty optional if the lock was held by others or the cluster did not respond in time
+     * <p>This method can take longer than a short timeout, because it needs a response from the cluster to know whether
+     * the lock is free. It waits up to two seconds for that response. If the cluster has never responded to a lock
+     * attempt of this process, each request may instead take the whole request timeout.
+     *
+     * @return the acquired lock, or an empty optional if the lock was held by others or the cluster did not respond in
+     *     time
      */
     Optional<Hold> tryAcquire(Duration timeout) throws InterruptedException;
 
     /**
-     * Acquires this lock without blocking. Concurrent calls may join the queue in any order. The future fails if the
-     * store is closed, and its callbacks may block, as described for {@link Keys}.
+     * Acquires this lock without blocking. Concurrent calls may join the queue of waiters in any order. The future
+     * fails if the store is closed. Callbacks on the future are allowed to block, as described for {@link Keys}.
      *
-     * <p>To stop waiting, cancel or complete the future, for example with {@code orTimeout}. If that succeeds, the
-     * waiter leaves the queue, and a lock that was granted concurrently is released. If the future has already
-     * completed with a hold, the caller must close the hold. A {@code get} that times out does not stop the wait, and
-     * neither does canceling a dependent future.
+     * <p>To stop waiting, cancel or complete the future, for example with {@code orTimeout}. If the cancellation
+     * succeeds, the waiter leaves the queue, and a lock that was granted concurrently is released. If the future has
+     * already completed with a {@link Hold}, the caller must close that hold. A {@code get} that times out does not
+     * stop the wait, and neither does canceling a dependent future.
      *
-     * @return a future that completes with the hold when the lock is acquired
+     * @return a future that completes with the acquired lock
      * @throws UnsupportedOperationException in the default implementation, which Coracle's stores override
      */
     default CompletableFuture<Hold> acquireAsync() {

@@ -10,9 +10,8 @@ import java.util.concurrent.CompletableFuture;
  * are served in FIFO order, and keep retrying while the cluster is unavailable. If a process crashes, its permits are
  * released when its lease expires.
  *
- * <p>Each hold has a greater token than all earlier holds, but <b>the tokens of concurrent holders do not fence each
- * other</b>: a resource that rejected lower tokens would reject valid holders. Use {@link Hold#guard} to fence each
- * holder individually.
+ * <p>Each permit has a greater fencing token than all earlier permits, but <b>a resource must not reject lower
+ * tokens</b>, because several permits are valid at once. Use {@link Hold#guard} to fence each holder individually.
  *
  * <p>All methods fail with a {@link StoreException} of kind {@link StoreException.Kind#INVALID} while other processes
  * use the semaphore with a different number of permits. The acquiring methods also fail with a {@code StoreException}

@@ -3,9 +3,12 @@ package dev.coracle.store;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * An acquired lock, semaphore permit or election leadership. A hold lasts until it is closed or lost. It is lost if the
- * process cannot renew its lease in time, or finds that the hold's key was deleted; a connected process notices a
- * deletion within half the lease's TTL. Implementations are thread-safe.
+ * An acquired lock, semaphore permit or election leadership. A hold lasts until it is closed or lost. Implementations
+ * are thread-safe.
+ *
+ * <p>Each hold is represented by a key in the store, which is attached to the process's lease. The hold is lost if the
+ * process cannot renew that lease in time, or if the key is deleted. A connected process notices a deletion within half
+ * the lease's TTL.
  *
  * <p>Two holds of an exclusive lock are never valid at the same time, unless a clock jumps or stops, the key is
  * deleted, the lease is revoked, or the cluster is restored or recovered. However, a thread can be paused right after
@@ -31,8 +34,9 @@ public interface Hold extends AutoCloseable {
     CompletableFuture<Hold> lost();
 
     /**
-     * Returns a transaction condition that is true only while this hold's key exists, and therefore never after the
-     * lock has passed to another holder. Use it to fence a transaction on the same store.
+     * Returns a transaction condition that is true only while the store still records this acquisition. The condition
+     * is never true after the lock has passed to another holder. Add it to a transaction on the same store, so that the
+     * transaction fails if the lock has been lost.
      */
     Compare guard();
 

@@ -19,8 +19,9 @@ import java.util.function.Consumer;
  */
 public interface Keys {
     /**
-     * Reads a key or a range of keys. A result in ascending key order is fetched in pages at a single revision, each
-     * with its own request timeout. A result in any other order is limited to 8 MiB.
+     * Reads a key or a range of keys. If the result is sorted by ascending key, it is fetched in several pages that all
+     * reflect the same revision, and the request timeout applies to each page. A result in any other order is limited
+     * to 8 MiB.
      *
      * @return a future that completes with the matching entries
      */
@@ -85,8 +86,8 @@ public interface Keys {
     CompletableFuture<Lease> lease(long lease);
 
     /**
-     * Watches a span of keys for changes. The listener receives every event exactly once and in order. Each call
-     * delivers the events of one revision, without previous entries. The watch fails with
+     * Watches a key or a range of keys for changes. The listener receives every event exactly once and in order. Each
+     * call delivers the events of one revision, in which {@link Event#previous} is always null. The watch fails with
      * {@link StoreException.Kind#COMPACTED} if the events that it needs have been compacted, or if the cluster was
      * restored.
      *

@@ -26,8 +26,11 @@ public interface LockDirectory {
 
     /**
      * Lists locks in key order. One call scans at most 50,000 keys, so in a store with many other keys, a page may be
-     * short or empty even though more locks follow. While {@code lockAt("a")} is in use, the keys of
-     * {@code lockAt("a/b")} are listed as part of it; use {@link #find} to see such a nested lock.
+     * short or empty even though more locks follow.
+     *
+     * <p>Locks from {@link Store#lockAt} can have nested names, such as {@code a} and {@code a/b}. While {@code a} is
+     * in use, the holders and waiters of {@code a/b} are listed under {@code a}. Use {@link #find} to look up the
+     * nested lock itself.
      *
      * @param namePrefix the prefix of the lock names to list, or an empty string for all
      * @param cursor an empty string for the first page, or the previous page's {@link Page#next}
@@ -47,21 +50,24 @@ public interface LockDirectory {
 
     /**
      * Force-releases a lock from the holder with the given fencing token, so that the next waiter acquires it
-     * immediately. The holder keeps its other locks. It notices the loss within half its lease's TTL, unless it has a
-     * {@link Contender#warning}. <b>Until then, two holds are valid, and only the fencing token protects the
+     * immediately. The former holder keeps its other locks.
+     *
+     * <p>The former holder notices the loss within half its lease's TTL, unless {@link Contender#warning} says
+     * otherwise. <b>Until then, two processes believe that they hold the lock, and only the fencing token protects the
      * resource.</b>
      *
-     * <p>If the members check certificate roles, this requires the administrator or member role, and otherwise fails
-     * with a {@link RaftException} of kind {@code REFUSED}. The check only guards against mistakes, because any client
-     * is allowed to delete the lock's key directly.
+     * <p>If the members check certificate roles, the caller needs the administrator or member role. Without it, the
+     * request fails with a {@link RaftException} of kind {@code REFUSED}. The role check only guards against mistakes,
+     * because any client is allowed to delete the lock's key directly.
      *
      * @return a future that completes with the former holder, or with an empty optional if no holder has this token
      */
     CompletableFuture<Optional<Contender>> free(String name, long token);
 
     /**
-     * Revokes a lease like {@link Keys#revoke}, after the same role check as {@link #free}. The lease's process loses
-     * all locks and other keys attached to the lease, and notices that at its next renewal.
+     * Revokes a lease like {@link Keys#revoke}. If the members check certificate roles, the caller needs the
+     * administrator or member role. The process that owns the lease loses all locks and other keys attached to it, and
+     * notices the loss when it next tries to renew the lease.
      *
      * @return a future that completes with the store's revision after the revocation
      */

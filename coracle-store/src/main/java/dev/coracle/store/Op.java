@@ -46,13 +46,13 @@ public sealed interface Op {
     }
 
     /**
-     * An operation that reads the keys in a span. The keys are counted, filtered by revision, sorted and limited, in
-     * that order.
+     * An operation that reads the keys in a span (a single key or a key range). The store first counts all keys in the
+     * span. It then filters them by revision, sorts them, and applies the limit.
      *
      * @param revision the revision to read at, or 0 or less for the latest
      * @param limit the maximum number of entries to return, or 0 or less for no limit
-     * @param created the range of create revisions to include
-     * @param modified the range of mod revisions to include
+     * @param created includes only keys that were created in this range of revisions
+     * @param modified includes only keys that were last modified in this range of revisions
      */
     record Get(
             Span span,
@@ -143,8 +143,8 @@ public sealed interface Op {
      * An operation that sets a key's value and lease.
      *
      * @param lease the ID of the lease to attach the key to, or 0 for none
-     * @param ttlMillis if not 0, the key gets its own lease with this TTL, which ends early if the key is detached from
-     *     it
+     * @param ttlMillis the key's time to live in milliseconds, or 0 for none. The store creates a lease just for this
+     *     key, and removes that lease as soon as the key is no longer attached to it
      * @param keepValue whether to keep the current value, in which case the key must exist
      * @param keepLease whether to keep the current lease, in which case the key must exist
      * @param returnsPrevious whether the result includes the replaced entry
@@ -221,8 +221,9 @@ public sealed interface Op {
      * operations otherwise. All changes share one revision, and an error rolls them all back. Conditions, including
      * nested ones, see the state before the transaction, whereas each operation sees the effects of earlier operations.
      *
-     * <p>Each list is limited to 128 elements, minus the lengths of the lists that enclose it. A transaction must not
-     * put a key that another of its executed operations puts or deletes.
+     * <p>Each of the three lists may have up to 128 elements. In a nested transaction, that limit is reduced by the
+     * lengths of the enclosing lists. A transaction must not put a key that another of its executed operations puts or
+     * deletes.
      */
     record Txn(List<Compare> conditions, List<Op> success, List<Op> failure) implements Op {
         /** Creates a transaction with unmodifiable copies of the lists. */

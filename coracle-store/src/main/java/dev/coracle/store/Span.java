@@ -19,7 +19,10 @@ public record Span(ByteString key, ByteString end) {
 
     private static final ByteString UNBOUNDED = ByteString.copyFrom(new byte[1]);
 
-    /** The length of common prefix beyond which a bulk comparison is faster, despite allocating buffers. */
+    /**
+     * The number of leading bytes that are compared one at a time. If two keys still match after that many bytes, the
+     * rest is compared in bulk, which is faster for long keys although it allocates buffers.
+     */
     private static final int SHORT_BYTES = 64;
 
     /** Creates a span. Neither argument may be null. */

@@ -53,11 +53,15 @@ import org.slf4j.LoggerFactory;
  * become {@code %25}, {@code %2F} and {@code %3A}. Only {@link #lockAt} and {@link #electionAt} use a name unescaped.
  */
 public interface Store extends AutoCloseable {
-    /** The group name under which hosts declare the store; see {@link Builder#on}. */
+    /**
+     * The name of the Raft group that runs the store on a cluster of hosts. Pass it to {@code RaftHostBuilder.group}
+     * together with {@link #TYPE}; see {@link Builder#on}.
+     */
     String GROUP = StoreService.GROUP;
 
     /**
-     * The group type with which hosts declare the store. Only its snapshot settings and listeners may be customized.
+     * The type of the Raft group that runs the store on a cluster of hosts. Pass it to {@code RaftHostBuilder.group}
+     * together with {@link #GROUP}. Only its snapshot settings and listeners may be customized.
      */
     GroupType<?, ?, ?> TYPE = StoreService.TYPE;
 
@@ -74,9 +78,11 @@ public interface Store extends AutoCloseable {
         private Builder() {}
 
         /**
-         * Sets the time to live of this process's lease, which is how long its locks remain held after it crashes. The
-         * process loses its locks if it cannot reach the cluster for between half and three quarters of this time. Must
-         * be between 100 ms and one day. The default is 10 seconds.
+         * Sets the time to live (TTL) of this process's lease, which determines how long its locks remain held after it
+         * crashes. Must be between 100 ms and one day. The default is 10 seconds.
+         *
+         * <p>The TTL also limits how long the process can be disconnected from the cluster without losing its locks:
+         * between half and three quarters of the TTL, depending on when the lease was last renewed.
          */
         public Builder leaseTtl(Duration value) {
             leaseTtl = within("leaseTtl", value, Duration.ofMillis(100));
@@ -148,12 +154,14 @@ public interface Store extends AutoCloseable {
         }
 
         /**
-         * Returns the store that a host runs alongside its other groups. Every host must declare it with
-         * {@code group(Store.GROUP, Store.TYPE)}, and then serves it whether or not this method is called. While the
-         * host's own replica is not running, the store uses the other hosts. The store is closed when the host stops,
-         * but closing the store does not stop the host.
+         * Returns the store that runs as one of the given host's Raft groups. Every host must declare that group with
+         * {@code group(Store.GROUP, Store.TYPE)}. A host that declares the group takes part in the store even if this
+         * method is never called.
          *
-         * @throws IllegalArgumentException if the host has not declared the store
+         * <p>While the host's own replica is not running, the returned store sends its requests to the other hosts. The
+         * store is closed when the host stops, but closing the store does not stop the host.
+         *
+         * @throws IllegalArgumentException if the host has not declared the store's group
          */
         public Store on(RaftHost host) {
             return open(
@@ -230,16 +238,21 @@ public interface Store extends AutoCloseable {
     }
 
     /**
-     * Returns the distributed lock with the given name. Its keys have the prefix {@code name/}, with the name escaped.
-     * {@code etcdctl lock} therefore uses the same lock only if the name contains no {@code %}, {@code /} or {@code :};
-     * otherwise use {@link #lockAt}.
+     * Returns the distributed lock with the given name. The lock is stored under the key prefix {@code name/}, where
+     * the characters {@code %}, {@code /} and {@code :} in the name are escaped.
+     *
+     * <p>{@code etcdctl lock} does not escape names. To share a lock with etcd clients when its name contains those
+     * characters, use {@link #lockAt}.
      */
     FencedLock lock(String name);
 
     /**
-     * Returns the lock that etcd clients know by the given name. Its keys have the prefix {@code name/}, without
-     * escaping. As in etcd, every key with that prefix counts as a contender. For example, {@code lockAt("a")} also
-     * waits for the holders of {@code lockAt("a/b")}, and {@code lockAt("map:name")} waits for the entries of a map.
+     * Returns the lock that etcd clients know by the given name. The lock is stored under the key prefix {@code name/},
+     * without escaping the name.
+     *
+     * <p>As in etcd, every key with that prefix is treated as a holder or waiter of the lock. For example,
+     * {@code lockAt("a")} also waits for the holders of {@code lockAt("a/b")}, and {@code lockAt("map:name")} waits
+     * until the entries of the map {@code name} are removed.
      *
      * @throws UnsupportedOperationException in the default implementation, which Coracle's stores override, if the name
      *     contains characters that need escaping
@@ -306,8 +319,8 @@ public interface Store extends AutoCloseable {
     Counter counter(String name);
 
     /**
-     * Returns the directory of all processes' locks, which lists their holders and waiters and can force-release a
-     * lock.
+     * Returns an administrative view of the locks of all processes, which lists their holders and waiters and can
+     * force-release a lock.
      *
      * @throws UnsupportedOperationException in the default implementation, which Coracle's stores override
      */
@@ -344,18 +357,22 @@ public interface Store extends AutoCloseable {
 
     /**
      * Returns the underlying Raft member, for status, backups and membership changes, or an empty optional if this
-     * process is only a client. On a host, this is the host's replica, which is absent while it is not running and is a
-     * new instance after {@link RaftHost#restart}.
+     * process is only a client.
      *
-     * <p>Callbacks of the member's futures share a thread pool with the store, so fewer than 256 of them may block at
-     * the same time.
+     * <p>If the store runs on a host, the member is that host's replica of the store. The result is then empty while
+     * the replica is not running, and is a new instance after {@link RaftHost#restart}.
+     *
+     * <p>Callbacks on the member's futures run on a thread pool that the store also needs. Make sure that fewer than
+     * 256 of those callbacks block at the same time.
      */
     Optional<Raft<?, ?, ?>> member();
 
     /**
-     * Closes this store. This ends all watches, releases all holds and marks them as lost, and closes the underlying
-     * member or client, but not a host. If the cluster does not confirm the release within two seconds, the locks are
-     * released when the lease expires.
+     * Closes this store, and the underlying member or client. If the store runs on a host, the host keeps running.
+     *
+     * <p>All watches end. All locks, permits and leaderships of this store are released, and their {@link Hold#lost}
+     * futures complete. If the cluster does not confirm the release within two seconds, they are released when the
+     * process's lease expires.
      */
     @Override
     void close();

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param holders the number of locks and elections that the process holds
  * @param waiters the number of the process's acquisitions that are waiting
- * @param lostHolds the number of holds that the process has lost since it started
+ * @param lostHolds the number of locks, permits and leaderships that the process has lost since it started
  * @param status the status of the store on this process's member, or null if the process is only a client
  */
 public record StoreActivity(

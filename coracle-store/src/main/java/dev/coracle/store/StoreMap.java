@@ -12,14 +12,16 @@ import java.util.function.UnaryOperator;
  * value without a TTL makes the entry permanent.
  *
  * <p>The synchronous methods block for up to the request timeout per request. They throw {@link StoreException} if the
- * store rejects the request, and {@link RaftException} if the cluster is unavailable. In the latter case, the
- * exception's certainty tells whether the change may have been applied.
+ * store rejects the request, and {@link RaftException} if the cluster is unavailable. In the latter case,
+ * {@link RaftException#certainty} tells whether the change may have been applied.
  *
  * <p>The asynchronous methods do not block, and their futures fail with the same exceptions. Concurrent calls take
- * effect in any order, and canceling a future does not undo a change. Callbacks may block, as described for
- * {@link Keys}. Values are decoded on the callback threads, so a callback should call {@link #get} rather than wait for
- * {@link #getAsync}. The default implementations, which Coracle's maps override, call the synchronous methods on the
- * calling thread.
+ * effect in any order, and canceling a future does not undo a change. The default implementations, which Coracle's maps
+ * override, call the synchronous methods on the calling thread.
+ *
+ * <p>Callbacks on the futures are allowed to block, as described for {@link Keys}. However, a callback should call
+ * {@link #get} rather than wait for {@link #getAsync}, because {@code getAsync} needs another callback thread to decode
+ * the value.
  *
  * @param <V> the type of the values, which are never null
  */
