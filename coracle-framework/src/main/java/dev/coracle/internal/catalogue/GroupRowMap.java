@@ -67,7 +67,7 @@ public final class GroupRowMap extends AbstractMap<String, GroupRow> {
     /**
      * Returns the sorted names of the groups that were added, changed or deleted since an earlier version of this map.
      */
-    @SuppressWarnings("ReferenceEquality") // A shared bucket needs no comparison.
+    @SuppressWarnings("ReferenceEquality") // A bucket that both maps share is unchanged.
     public Set<String> changedSince(GroupRowMap earlier) {
         Set<String> names = new TreeSet<>();
         for (int i = 0; i < BUCKETS; i++) {

@@ -10,13 +10,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logs the acknowledgements of publishers and recipients, and batches many of them into one entry. Confined to the
- * leader's worker.
+ * Writes the acknowledgements of delivered events and messages to the Raft log, batching many of them into one entry.
+ * Confined to the leader's worker.
  */
 final class AcknowledgementLogger {
     /**
-     * The delay after each entry, during which further acknowledgements are batched. The delay only postpones freeing
-     * memory.
+     * The pause after each acknowledgement entry, during which further acknowledgements are collected. Its only cost is
+     * that the memory of delivered events and messages is freed slightly later.
      */
     private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -25,7 +25,10 @@ final class AcknowledgementLogger {
     /** The maximum size of an entry. It is small enough for the entry size limit of any group. */
     private static final int MAX_BYTES = 3_500;
 
-    /** The bytes that each address adds to an entry, in addition to its name. */
+    /**
+     * The number of bytes that each acknowledgement adds to a log entry, in addition to the name of its topic or
+     * recipient.
+     */
     private static final int ID_BYTES = 25;
 
     private final EffectProposer proposals;
@@ -34,7 +37,10 @@ final class AcknowledgementLogger {
     /** The acknowledgements that are not logged yet, in order of arrival so that none starves. */
     private final Map<OutboxAddress, EffectId> unlogged = new LinkedHashMap<>();
 
-    /** The highest backup mark that any receipt has carried so far. */
+    /**
+     * The highest backup mark in any delivery receipt so far. A backup mark is the number that identifies a consistent
+     * backup of several groups.
+     */
     private long mark;
 
     private boolean busy;

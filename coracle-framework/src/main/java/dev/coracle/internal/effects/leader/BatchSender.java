@@ -4,11 +4,11 @@ import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.node.Reply;
 
-/** Delivers the effects of an outbox to a publisher or to another group. */
+/** Delivers the pending events or messages of an outbox to a publisher or to another group. */
 interface BatchSender {
     /**
-     * Sends a batch without blocking, and completes the reply once, on any thread. A successful reply must acknowledge
-     * at least one effect, or the outbox must have been emptied.
+     * Sends a batch without blocking, and completes the reply once, on any thread. The reply may succeed only if it
+     * acknowledges at least one item of the batch, or if the outbox has been emptied.
      */
     void send(EffectState.Batch batch, Reply<DeliveryReceipt> reply);
 }

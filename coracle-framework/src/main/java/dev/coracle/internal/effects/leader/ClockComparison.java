@@ -7,10 +7,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of comparing this member's wall clock with those of the voters.
  *
- * @param confirmed whether a majority that includes other members agrees with this member's clock
- * @param correctionMillis the amount to add to this member's clock to get the majority's time; 0 unless the clock is
- *     outvoted
- * @param successors the voters that have the majority's time, if this member's clock is outvoted
+ * @param confirmed whether a majority of the voters agrees with this member's clock; always false if there is only one
+ *     voter
+ * @param correctionMillis the amount to add to this member's clock to get the majority's time, or 0 if the clock needs
+ *     no correction
+ * @param successors the voters with correct clocks, which could take over the leadership; empty if this member's clock
+ *     needs no correction
  */
 record ClockComparison(boolean confirmed, long correctionMillis, List<Long> successors) {
     /** The maximum difference between two clocks that are considered to agree. */
@@ -30,8 +32,9 @@ record ClockComparison(boolean confirmed, long correctionMillis, List<Long> succ
     }
 
     /**
-     * Evaluates the voters' clocks. All members choose the same reference time from the same clocks, so a successor is
-     * never outvoted, and leadership does not move back and forth.
+     * Compares this member's clock with the voters' clocks. Every member derives the same reference time from the same
+     * readings. A member that takes over because its clock is correct therefore reaches the same conclusion, and
+     * leadership does not move back and forth.
      *
      * @param answers the responses of the voters, including this member if it is a voter
      */
@@ -50,8 +53,9 @@ record ClockComparison(boolean confirmed, long correctionMillis, List<Long> succ
     }
 
     /**
-     * Returns the reference clock: that of a majority; otherwise one that a majority confirmed earlier, as when one of
-     * three voters is down; otherwise the median. Returns null if there is none.
+     * Returns the clock reading to treat as correct, or null if there is none. The first choice is a clock with which a
+     * majority agrees. The second choice is a clock with which a majority agreed earlier, which helps when one of three
+     * voters is down. The last choice is the median.
      */
     private static @Nullable Answer referenceOf(List<Answer> sorted, int voters) {
         List<Answer> best = sorted.stream()

@@ -10,9 +10,9 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * Chooses the peers with which a member compares its wall clock, usually the members of its group. Fewer than three
- * voters cannot outvote a wrong clock, and every restored group starts with fewer. Such a group asks other hosts
- * instead, if there are enough.
+ * Chooses the peers with which a member compares its wall clock. These are usually the members of its group. A group
+ * with fewer than three voters, such as a newly restored one, cannot tell which clock is wrong. It therefore uses other
+ * hosts as peers, if there are enough of them.
  */
 public record ClockComparisonPeers(Supplier<List<Member>> members, Caller caller, Optional<Hosts> hosts) {
     private static final int MIN_VOTERS = 3;

@@ -34,8 +34,9 @@ public final class ClockSkewHandover {
     }
 
     /**
-     * Tries to transfer leadership if needed. Called once per election timeout. The first call only waits, because all
-     * clocks may be in the middle of being adjusted.
+     * Tries to transfer the leadership if this member's clock disagrees with the majority's. Called once per election
+     * timeout. The first call that sees a disagreement does nothing, because the clocks of all members may be in the
+     * middle of being adjusted.
      */
     void advance(ClockComparison vote) {
         LeaderTaskContext local = context.get();

@@ -22,16 +22,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares this member's wall clock with those of the other members, and passes the result to the {@link EntryTimestampClock}.
- * Followers also compare once per leader, so that they can break a later tie. Confined to the timer thread, except for
+ * Compares this member's wall clock with those of the other members, and passes the result to the
+ * {@link EntryTimestampClock}. Followers also compare their clocks once per leader. If the clocks later disagree and
+ * none has a majority, a clock that was confirmed this way is trusted. Confined to the timer thread, except for
  * {@link #answer} and {@link #warnings}.
  */
 public final class ClockSkewMonitor {
     private static final long WARNING_MILLIS = 1_000;
 
     /**
-     * The interval between comparisons on a follower whose clock is unconfirmed, and on a leader whose status is being
-     * monitored.
+     * The interval between clock comparisons. It applies on a follower whose clock has not been confirmed by a
+     * majority, and on a leader whose status is being requested.
      */
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -63,7 +64,10 @@ public final class ClockSkewMonitor {
     private @Nullable Round latest;
     private volatile ClockComparison vote = new ClockComparison(false, 0, List.of());
 
-    /** The basis of the last round in which a majority agreed with this member's clock. */
+    /**
+     * The leader and the clock offset at the last comparison in which a majority agreed with this member's clock, or
+     * null if there was none.
+     */
     private volatile EntryTimestampClock.@Nullable Basis confirmed;
 
     private volatile boolean statusIsWanted;
@@ -181,7 +185,7 @@ public final class ClockSkewMonitor {
     private ClockComparison.Answer read(Round round, long id, long sentMillis, byte[] reply) throws MalformedException {
         ByteReader in = new ByteReader(reply);
         long theirs = in.int64("time");
-        // Members of level 7 send only the time.
+        // Older members (format level 7) send only the time.
         boolean confirmedThere = reply.length > Long.BYTES && in.bool("confirmed");
         // Use the smallest possible difference, since the member read its clock at an unknown time between the request
         // and the response.
@@ -205,8 +209,9 @@ public final class ClockSkewMonitor {
     }
 
     /**
-     * Evaluates the responses of a round. Unresponsive voters are awaited for one election timeout. A clock that was
-     * never confirmed always waits for a majority of its group.
+     * Evaluates the clock readings received in a round of comparisons. The evaluation waits up to one election timeout
+     * for unresponsive voters. If this member's clock has never been confirmed, it also waits until a majority of the
+     * group has responded.
      */
     private void count(Round round) {
         ClockComparisonPeers.Choice asked = peers.choose(node.id());

@@ -17,18 +17,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues the calls to a deciding state machine that the leader has not proposed yet. Thread-safe.
+ * Queues the calls to a {@code DecidingStateMachine} whose results the leader has not proposed yet. Thread-safe.
  *
- * <p>Invariant: a call is waiting, running or answered, and whoever removes it must reply. A call starts only while
- * this member is the leader. A former leader therefore runs at most one call, which it identifies to clients and
- * refuses if it hangs, as {@code QueryRunner} does with a query.
+ * <p>A call is either waiting, running or answered, and the code that removes it from this queue must complete its
+ * reply. A call starts only while this member is the leader, so a former leader runs at most one call. If that call
+ * hangs, it is refused, and clients are told which call it is.
  */
 final class DecisionCallQueue<R extends @Nullable Object> {
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * The time after which a running call counts as hung, in election timeouts. It is less than the three after which
-     * the node hands over its leadership.
+     * The time after which a running call counts as hung, in election timeouts. It is shorter than the three election
+     * timeouts after which a leader with a blocked state machine hands over its leadership.
      */
     private static final int HANG_TIMEOUTS = 2;
 
@@ -175,8 +175,8 @@ final class DecisionCallQueue<R extends @Nullable Object> {
     }
 
     /**
-     * Returns the fingerprint of the running call if it is slow, and otherwise 0. This is reported as
-     * {@link MemberList#slowQuery}.
+     * Returns a hash of the running call's request if that call is slow, and otherwise 0. Clients receive the hash as
+     * {@link MemberList#slowQuery}, and can tell from it whether their own call is the slow one.
      */
     synchronized long slowCall() {
         return running == null || (term != 0 && timing.nanoTime() - runningSinceNanos < SLOW_NANOS)

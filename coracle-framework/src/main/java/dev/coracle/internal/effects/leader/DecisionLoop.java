@@ -34,18 +34,22 @@ import org.jspecify.annotations.Nullable;
 public final class DecisionLoop<C, R extends @Nullable Object>
         implements StateMachineCallTask.Receiver<R>, LeaderBackgroundWork {
     /**
-     * The time budget of one turn. Queries and other groups that share the applier's pool have to wait during a turn.
+     * The maximum time that the state machine may spend on one batch of calls. It is short because queries, and other
+     * groups that share the applier threads, have to wait in the meantime.
      */
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /**
-     * The failure of a call during which the state machine threw. The caller may retry, but this kind of failure is not
-     * retried automatically on the next leader.
+     * The failure of a call during which the state machine threw an exception. The caller may retry the call. The
+     * framework does not retry it automatically on the next leader.
      */
     private static final Failure MACHINE_FAILED = ReplyCallbacks.failure(
             Failure.Kind.REFUSED_TRANSFER, "the leader's state machine has failed during the call; see its log");
 
-    /** The components that determine whether a turn may start, and what it may do. */
+    /**
+     * The components that decide whether the state machine may handle the next batch of calls, and what work it may do
+     * in that batch.
+     */
     public record Conditions(
             EffectActivationPolicy beginPolicy,
             DeletionFence closure,
@@ -66,19 +70,24 @@ public final class DecisionLoop<C, R extends @Nullable Object>
     private final WakeUpScheduler alarm;
 
     /**
-     * True while a turn is being prepared, is running, or has its command in flight. There is at most one such turn.
+     * True while a batch of calls is being prepared or handled, or its command is in flight. Only one batch is
+     * processed at a time.
      */
     private final AtomicBoolean busy = new AtomicBoolean();
 
     /**
-     * The callbacks of the leadership handovers in progress, during which the state machine starts no work of its own.
+     * The callbacks of the leadership handovers in progress. While there are any, the state machine starts no
+     * background work.
      */
     private final List<Runnable> holds = new CopyOnWriteArrayList<>();
 
-    /** Whether another turn is needed, because something has happened since the last one started. */
+    /** Whether the state machine must be run again, because something has happened since its last batch started. */
     private volatile boolean wanted;
 
-    /** Whether the last turn found the group full, held back, or closed for deletion. */
+    /**
+     * Whether the state machine's last batch was restricted, because the group was at a memory limit, was a restored
+     * copy that an operator has not released, or was being deleted.
+     */
     private volatile boolean restricted;
 
     /**
@@ -140,8 +149,8 @@ public final class DecisionLoop<C, R extends @Nullable Object>
     }
 
     /**
-     * Starts a turn if the change may allow more work. Called after each change of the effects, including each received
-     * message.
+     * Runs the state machine again if it may now have more work. Called whenever the group's pending events, messages
+     * or timers change, and whenever it receives a message.
      */
     public void onChange() {
         if (restricted || machine.receivedBytes() > 0) {
@@ -149,7 +158,10 @@ public final class DecisionLoop<C, R extends @Nullable Object>
         }
     }
 
-    /** Returns the fingerprint of the slow call that is occupying the state machine, or 0 if there is none. */
+    /**
+     * Returns a hash of the request of the slow call that is occupying the state machine, or 0 if there is no such
+     * call.
+     */
     public long slowCall() {
         return calls.slowCall();
     }
@@ -159,8 +171,8 @@ public final class DecisionLoop<C, R extends @Nullable Object>
     }
 
     /**
-     * Refuses the running call, after a stop has waited for the applier thread. That call may have caused the stop, for
-     * example with {@code System.exit}.
+     * Fails the call that is still running when the member has stopped, so that it is not retried on another member.
+     * The call may have caused the stop, for example by calling {@code System.exit}.
      */
     public void refuseUnfinishedCall() {
         calls.failRunning(
@@ -197,7 +209,7 @@ public final class DecisionLoop<C, R extends @Nullable Object>
                                         checked -> proposals.catchUp(deadlineNanos, onApplier)));
             }
         } catch (RuntimeException | Error e) {
-            // Stop the member, which would otherwise stay the leader without ever running another turn.
+            // Stop the member, which would otherwise stay the leader without ever handling another call.
             stop.accept(e);
         }
     }
@@ -266,8 +278,8 @@ public final class DecisionLoop<C, R extends @Nullable Object>
     private void onApplied(Turn turn, List<DecisionCallQueue.Answered<R>> answers) {
         try {
             turn.handovers.forEach(Runnable::run);
-            // Use an unwatched burst, because the watchdog is a real thread that must not act in a simulation.
-            // Callbacks run elsewhere.
+            // Complete the replies without the watchdog for blocked callbacks. No application callbacks run here, and
+            // the watchdog is a real thread, which must not interfere with a simulation.
             Burst.runUnwatched(
                     answers.size(),
                     () -> answers.forEach(each -> each.call().reply().done(each.answer())));
@@ -293,7 +305,7 @@ public final class DecisionLoop<C, R extends @Nullable Object>
         private final long roomBytes = conditions.limits.backlog.roomBytes();
         private final boolean receivedTooMuch = conditions.limits.received.isFull();
 
-        /** The longest remaining timeout of the calls in this turn. */
+        /** The longest remaining timeout among the calls in this batch. */
         private long patienceNanos;
 
         Turn(long term) {

@@ -9,9 +9,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fences a group before its deletion so that its effects can drain: the group first refuses commands, and then timers
- * and messages too. The fence expires automatically in case the deleting host fails. From level 8 on, the second step
- * is logged, and so also applies to the next leader. Thread-safe.
+ * Makes a group refuse new work before its deletion, so that its pending events and messages can be delivered. In the
+ * first step the group refuses commands, and in the second step also timers and incoming messages. The fence expires
+ * automatically, in case the deleting host fails. From format level 8 on, the second step is written to the log, so
+ * that it also binds the next leader. Thread-safe.
  */
 public final class DeletionFence {
     static final Failure REFUSAL = ReplyCallbacks.refused(EffectState.CLOSED);

@@ -5,18 +5,29 @@ import dev.coracle.internal.effects.state.EffectState;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Logs the digests of the effects, one entry at a time. Confined to the leader's worker. */
+/**
+ * Writes digests (hashes) of the effects that commands have produced to the log, so that members can verify that they
+ * computed the same events, messages and timers. One digest entry is in flight at a time. Confined to the leader's
+ * worker.
+ */
 public final class DigestLogger {
-    /** How long to batch commands without effects before logging their digest. No effect waits for such a digest. */
+    /**
+     * How long to collect commands that produced no effects before logging one digest for all of them. The delay is
+     * harmless, because no event, message or timer is waiting for that digest.
+     */
     private static final long COLLECT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /**
-     * The batching delay for commands without effects in a log of outcomes, which a changed rule does not alter. Each
-     * command of such a log is already a batch, so with a short delay half of its entries would be digests.
+     * How long a {@code DecidingStateMachine}'s group collects commands that produced no effects before logging one
+     * digest for all of them. The delay is long because each command of such a group is already a batch, so that with a
+     * short delay every second entry would be a digest.
      */
     private static final long COLLECT_OUTCOMES_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** The minimum interval between digests in a busy log of outcomes. Effects are delayed by up to this time. */
+    /**
+     * The minimum interval between digest entries in a busy group that runs a {@code DecidingStateMachine}. Events and
+     * messages wait for their digest, so they are delayed by up to this time.
+     */
     private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final EffectState state;

@@ -35,8 +35,8 @@ public final class DueTimerProposer {
     private boolean firing;
 
     /**
-     * The maximum number of timers to fire in one batch. It decreases when timers schedule earlier timers, which
-     * invalidates the rest of the batch.
+     * The maximum number of timers to fire in one batch. The limit is lowered when a firing timer schedules another
+     * timer with an earlier time, because the rest of that batch is then out of order and is wasted.
      */
     private int batchLimit = MAX_IN_FLIGHT;
 

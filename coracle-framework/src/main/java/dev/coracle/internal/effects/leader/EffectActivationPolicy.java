@@ -17,8 +17,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a group enables effects by logging its {@code Begin} entry, and which requests must wait for that entry.
- * Thread-safe.
+ * Decides when a group enables effects (outgoing events, messages and timers) by logging its {@code Begin} entry, and
+ * which requests must wait for that entry. Thread-safe.
  */
 public final class EffectActivationPolicy {
     private final EffectState state;
@@ -29,15 +29,22 @@ public final class EffectActivationPolicy {
     private final RequiredVersionLogger logVersion;
     private final int since;
 
-    /** Gives an identity to a group that only receives messages, or to a copy that was restored under a new name. */
+    /**
+     * Proposes the entry that gives the group an ID as a sender and recipient, without enabling effects for its
+     * commands. This is needed for a group that only receives messages, and for a copy that was restored under a new
+     * name.
+     */
     private final EffectActivationProposer identity;
 
-    /** Enables the effects of commands; null unless the state machine is an {@code ActiveStateMachine}. */
+    /**
+     * Proposes the entry that allows commands to produce events, messages and timers. Null unless the state machine is
+     * an {@code ActiveStateMachine}.
+     */
     private final @Nullable EffectActivationProposer effects;
 
     /**
-     * True once a command has waited unsuccessfully for all members to have the version that enables effects. Later
-     * commands do not wait.
+     * True once a command has waited in vain for all members to reach the version that supports effects. Later commands
+     * then proceed without waiting.
      */
     private volatile boolean refused;
 
@@ -58,8 +65,8 @@ public final class EffectActivationPolicy {
         this.timing = proposals.timing();
         since = settings.effectsSince;
         CompatibilityVersion needed = new CompatibilityVersion(CompatibilityVersion.EFFECTS.level(), false, since);
-        // A new application need not wait for a member that is down, because all of its members support the format
-        // level.
+        // If the application has had effects from its first version, do not wait for a member that is down, because
+        // every member supports them.
         EffectActivationProposer.VersionCheck check = since == 0
                 ? (deadline, reply, next) -> versions.unlessAnyIsOlder(needed, deadline, reply, next)
                 : (deadline, reply, next) -> gate.pass(needed, deadline, reply, next);
@@ -100,8 +107,9 @@ public final class EffectActivationPolicy {
     }
 
     /**
-     * Runs {@code next} when an operator's entry may be logged. A restored copy first gets its identity, so that the
-     * entry that holds its effects cannot follow the operator's release.
+     * Runs {@code next} as soon as an operator's command may be logged. If the group is a restored copy, the entries
+     * that suspend its effects are logged first. They could otherwise undo the operator's command to release those
+     * effects.
      */
     void beforeOperator(long deadlineNanos, Reply<?> reply, Runnable next) {
         identity.await(deadlineNanos, reply, () -> logVersion.await(deadlineNanos, reply, next));
@@ -136,7 +144,8 @@ public final class EffectActivationPolicy {
     }
 
     /**
-     * Runs {@code next} as soon as incoming messages may be logged, which also requires the group to have an identity.
+     * Runs {@code next} as soon as incoming messages may be logged. The members must support the needed version, and
+     * the group must have logged its ID as a recipient.
      */
     void beforeMessages(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
         gate.pass(
@@ -153,8 +162,8 @@ public final class EffectActivationPolicy {
     }
 
     /**
-     * Makes one attempt to enable effects without waiting for a request. On hosts, the last step prevents older hosts
-     * from joining.
+     * Makes one attempt to enable the group's effects (outgoing events, messages and timers) in the background. On
+     * hosts, it finally raises the cluster's required version, so that hosts without support for effects cannot join.
      */
     void advance(Reply<VoidResult> reply) {
         long deadlineNanos = timing.requestDeadlineNanos();

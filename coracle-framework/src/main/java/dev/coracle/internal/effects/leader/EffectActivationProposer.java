@@ -32,7 +32,8 @@ final class EffectActivationProposer {
     /**
      * Creates the proposer of a group's {@code Begin} entry.
      *
-     * @param active whether the group's commands have effects; if false, the group only needs an identity
+     * @param active whether the group's commands can produce events, messages and timers. If false, the entry only
+     *     gives the group an ID, so that it can receive messages.
      */
     EffectActivationProposer(
             EffectState state,
@@ -71,8 +72,8 @@ final class EffectActivationProposer {
     }
 
     /**
-     * Runs {@code next} once the entry is applied. Otherwise fails {@code reply} with an outcome that says that the
-     * request was not applied.
+     * Runs {@code next} once the entry that enables effects has been applied. If that fails or times out, fails
+     * {@code reply} with an error that tells the caller that its request had no effect.
      */
     void await(long deadlineNanos, Reply<?> reply, Runnable next) {
         begun.await(deadlineNanos, reply, next);
@@ -83,8 +84,8 @@ final class EffectActivationProposer {
     }
 
     /**
-     * Returns the next entry to log. A restored copy is marked as held before it gets its identity, because it could
-     * not be distinguished from other restored groups afterwards.
+     * Returns the next entry to log. A group that was restored under a new name first logs that its effects are
+     * suspended, and only then logs its new ID. Once it has the new ID, it can no longer be recognized as a copy.
      */
     private EffectEntry nextEntry() {
         EffectOrigin origin = state.origin();

@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Performs operators' requests about effects, on a leader that has caught up with its log. Thread-safe. */
+/**
+ * Performs operators' requests about a group's effects (outgoing events, messages and timers), on a leader that has
+ * applied its log. Thread-safe.
+ */
 public record EffectAdmin(
         EffectState state,
         EffectStatusReporter report,
@@ -24,7 +27,7 @@ public record EffectAdmin(
     private static final long MAX_CLOSURE_MILLIS = TimeUnit.MINUTES.toMillis(2);
 
     void perform(EffectAdminTask task, long deadlineNanos, Reply<EffectsStatus> reply) {
-        // Wake the leader, because the clock may have been set forward.
+        // Wake the leader's background work, because timers may have become due if the clock was set forward.
         wakeLeader.run();
         if (task.action() != EffectAdminTask.Action.STATUS && state.origin().hasBegun()) {
             beginPolicy.beforeOperator(deadlineNanos, reply, () -> act(task, deadlineNanos, reply));

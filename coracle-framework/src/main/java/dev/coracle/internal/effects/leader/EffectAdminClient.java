@@ -59,7 +59,7 @@ public record EffectAdminClient(Sender sender, @Nullable EffectAdmin control) im
                 control);
     }
 
-    /** Wraps a reply so that the failure explains if the leader is too old to know the task. */
+    /** Wraps a reply so that, if the leader's version does not support the task, the failure message says so. */
     public static <A> Reply<A> explaining(LeaderTask<A> task, Reply<A> reply) {
         return ReplyCallbacks.of(
                 reply::done,

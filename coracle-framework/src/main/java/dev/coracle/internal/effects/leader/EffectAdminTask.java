@@ -15,11 +15,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operator's request about a group's effects. Every action responds with the resulting status.
+ * An operator's request about a group's effects (outgoing events, messages and timers). Every action responds with the
+ * resulting status.
  *
  * @param name the topic or group that the action applies to; otherwise empty
- * @param id the last event to drop; for other actions, its index field carries a backup mark or the duration of a
- *     deletion fence in milliseconds
+ * @param id the last event to drop. Other actions use only its index field, for a numeric argument such as the time in
+ *     milliseconds for which the group is to refuse commands.
  * @param control performs the task on the leader; null in a client
  */
 public record EffectAdminTask(
@@ -31,7 +32,10 @@ public record EffectAdminTask(
         DROP,
         ACCEPT_GAP,
         MARK,
-        /** Checks for a gap in the messages to a group. Level 7 does not support this action or the following ones. */
+        /**
+         * Checks for a gap in the messages to a group. Members of format level 7 do not support this action or those
+         * declared after it.
+         */
         COMPARE,
         /** Refuses commands, as the first step of a {@link DeletionFence}. */
         REFUSE_COMMANDS,

@@ -14,7 +14,10 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
-/** Delays commands until the group's effects have begun, and refuses commands while the effects exceed a limit. */
+/**
+ * Decides when a command may be logged in a group with effects (outgoing events, messages and timers). It delays
+ * commands until effects are enabled, and refuses them while the pending effects exceed a memory limit.
+ */
 public final class EffectAdmission implements CommandAdmissionGate {
     private final EffectState state;
     private final EffectActivationPolicy beginPolicy;
@@ -106,8 +109,9 @@ public final class EffectAdmission implements CommandAdmissionGate {
     }
 
     /**
-     * Returns the limit that refuses a command, or null. A retry with a known idempotency key always passes, because it
-     * adds nothing and must get its result. A new key may replace an expired one.
+     * Returns the memory limit because of which a command must be refused, or null if the command may be logged. A
+     * retry with a known idempotency key is always allowed, because it uses no more memory and must get its result. A
+     * new key is allowed at the key limit if it can replace an expired key.
      */
     private EffectMemoryLimits.@Nullable Part fullFor(byte[] data, CommandRequirements needed) {
         EffectMemoryLimits.Part full = limits.full(needed.room());
@@ -126,8 +130,8 @@ public final class EffectAdmission implements CommandAdmissionGate {
             clock.stamp(
                     deadlineNanos, reply, timeMillis -> propose.propose(entryOf(data, timeMillis), timeMillis, reply));
         } else {
-            // Use the local clock unchecked. Until effects begin, the other members may be too old to report their
-            // time.
+            // Use the local clock without comparing it to the other members' clocks. Until effects are enabled, those
+            // members may be too old to report their time.
             propose.propose(data, calendar.timeMillis(), reply);
         }
     }

@@ -4,8 +4,8 @@ import dev.coracle.internal.effects.state.EffectState;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Carries out a group's effects while this member is the leader. Runs an iteration whenever something has changed.
- * Thread-safe.
+ * Carries out a group's effects while this member is the leader: it publishes events, sends messages and fires timers.
+ * It runs one iteration whenever something has changed. Thread-safe.
  */
 public final class EffectLoop {
     private final EffectActivationPolicy beginPolicy;
@@ -67,7 +67,10 @@ public final class EffectLoop {
         wake();
     }
 
-    /** Wakes the loop after a change of the effects. Most changes to idempotency keys need no iteration. */
+    /**
+     * Wakes the loop if a change to the group's pending effects has created work for it. Most changes to idempotency
+     * keys create none.
+     */
     public void onChange(EffectState.Sizes sizes) {
         if (leadingTerm != 0 && (sizes.backlog() + sizes.timers() > 0 || keys.hasWork() || version.hasWork())) {
             wake();

@@ -13,23 +13,30 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The heap limits of a group's backlog, timers and idempotency keys. The leader enforces them before it logs a command,
- * and the {@link ProposalThrottle} bounds the commands in flight. Thread-safe.
+ * The heap limits of a group's undelivered events and messages, its timers and its idempotency keys. The leader checks
+ * the limits before it logs a command. Commands that are still in flight are limited separately, by the
+ * {@link ProposalThrottle}. Thread-safe.
  */
 public final class EffectMemoryLimits implements AutoCloseable {
-    /** The name of the {@link Usage} of a deciding machine's stored messages. */
+    /**
+     * The name under which the memory {@link Usage} of received messages is reported, for a
+     * {@code DecidingStateMachine} that stores them until it handles them.
+     */
     public static final String RECEIVED = "received messages";
 
     /**
-     * The bytes that each part may always use on a host. Below this size, a group also avoids the lock of the host's
-     * budget.
+     * The number of bytes that a group may always use for each limited category, such as timers, even if the host's
+     * shared budget is exhausted. Below this size, the group does not need to lock that budget.
      */
     private static final long GUARANTEED_BYTES = 64 << 10;
 
     private static final long STEP_BYTES = GUARANTEED_BYTES / 8;
     private static final long UNKNOWN_HEAP_BYTES = 512 << 20;
 
-    /** A share of a host's memory budget, which is adjusted in steps as a part grows or shrinks. */
+    /**
+     * The share of a host's memory budget that one category, such as a group's timers, has taken. The share is adjusted
+     * in steps as the usage changes.
+     */
     private static final class Charge {
         final ByteBudget.Share share;
         private long heldBytes;
@@ -48,7 +55,9 @@ public final class EffectMemoryLimits implements AutoCloseable {
         }
     }
 
-    /** One limited part of the effects, such as the backlog or the timers. */
+    /**
+     * One category of memory usage that has its own limit, such as the undelivered events and messages, or the timers.
+     */
     final class Part {
         private final String name;
         private final ToLongFunction<EffectState.Sizes> size;
@@ -56,8 +65,8 @@ public final class EffectMemoryLimits implements AutoCloseable {
         private volatile boolean wasUsed;
 
         /**
-         * The size at which this part refuses even commands that claim to need no capacity; 0 unless the part is full
-         * and has admitted such a command.
+         * The hard limit, at which even commands that are declared to need no additional memory are refused. It is set
+         * when the first such command is admitted over the normal limit, and is 0 otherwise.
          */
         private volatile long ceilingBytes;
 
@@ -90,9 +99,10 @@ public final class EffectMemoryLimits implements AutoCloseable {
         }
 
         /**
-         * Returns whether this part refuses a command. A command that claims to need no capacity is admitted to a full
-         * part until the part has grown by half its limit, so a false claim cannot fill the heap. The growth is
-         * measured from the first such command, because the part may be far above a limit that was lowered.
+         * Returns whether this limit refuses a command. A command that is declared to need no additional memory is
+         * admitted even when the limit has been reached. In case that declaration is wrong, such commands are refused
+         * too once the usage has grown by a further half of the limit. The growth is measured from the first such
+         * command, because the usage may be far above a limit that was lowered.
          */
         private boolean keepsOut(boolean needsRoom) {
             if (!isFull()) {
@@ -157,8 +167,8 @@ public final class EffectMemoryLimits implements AutoCloseable {
     final Part keys;
 
     /**
-     * The messages that a {@code DecidingStateMachine} has stored. They have the same limit as the backlog, but do not
-     * count against its budget.
+     * The limit on the received messages that a {@code DecidingStateMachine} has stored. It is as large as the limit on
+     * undelivered outgoing events and messages, but is accounted separately.
      */
     final Part received;
 
@@ -209,7 +219,7 @@ public final class EffectMemoryLimits implements AutoCloseable {
         }
     }
 
-    /** Returns the part whose limit refuses a command, or null if the command may be logged. */
+    /** Returns the memory limit because of which a command must be refused, or null if the command may be logged. */
     @Nullable
     Part full(boolean needsRoom) {
         if (received.isFull()) {
@@ -218,7 +228,10 @@ public final class EffectMemoryLimits implements AutoCloseable {
         return backlog.keepsOut(needsRoom) ? backlog : timers.keepsOut(needsRoom) ? timers : null;
     }
 
-    /** Returns the lowest limit among the parts that the group has used. */
+    /**
+     * Returns the lowest memory limit among the categories, such as timers or idempotency keys, that this group has
+     * ever used.
+     */
     long lowestLimitBytes() {
         long lowest = Math.min(
                 timers.wasUsed ? timers.limitBytes() : Long.MAX_VALUE,
@@ -226,7 +239,10 @@ public final class EffectMemoryLimits implements AutoCloseable {
         return backlog.wasUsed || lowest == Long.MAX_VALUE ? Math.min(lowest, backlog.limitBytes()) : lowest;
     }
 
-    /** Returns the highest ratio of usage to limit among the parts that can refuse any command. */
+    /**
+     * Returns the highest ratio of usage to limit among undelivered events and messages, timers, and received messages.
+     * Idempotency keys are excluded, because their limit refuses only commands with a new key.
+     */
     double fill() {
         return Math.max(Math.max(backlog.fill(), timers.fill()), received.fill());
     }

@@ -22,12 +22,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Polls the voters once per election timeout while this member has a {@link Mismatch}. A leader hands leadership to a voter that matches the
- * log. If no voter matches, the member accepts the mismatch, since the group could otherwise never carry out effects again. Decides on the
- * applier thread; the accessors are thread-safe.
+ * Polls the voters once per election timeout while the effects (events, messages and timers) that this member computed
+ * differ from the digests in the log. If this member is the leader, it hands the leadership to a voter whose effects
+ * match. If no voter's effects match, this member accepts its own, since the group could otherwise never carry out
+ * effects again. Decisions are made on the applier thread, and the accessors are thread-safe.
  */
 public final class EffectMismatchPoller {
-    /** Why a member with a mismatch is not ready. */
+    /**
+     * The reason that a member reports for being unready when the effects that it computed differ from the digests in
+     * the log.
+     */
     public static final String UNREADY =
             "its effects differ from those in the log; give it the application that the other members have, or replace it";
 
@@ -35,15 +39,16 @@ public final class EffectMismatchPoller {
     private static final int POLLS_PER_OFFER = 4;
 
     /**
-     * The response to {@link CallKind#AGREEMENT}.
+     * A voter's response to {@link CallKind#AGREEMENT}, which asks whether the effects that it computed match the
+     * digests in the log.
      *
-     * @param agreesAfter the voter's effects match all digests after this entry
-     * @param withholds whether the voter has a mismatch
+     * @param agreesAfter the log index after which the voter's effects match all digests
+     * @param withholds whether the voter currently has an unresolved mismatch
      */
     record Answer(long agreesAfter, boolean withholds) {
         /**
-         * Encodes this response. Only members of level 8 read the application version and the uptime. The uptime is
-         * always 0, so that such a member does not stop itself if it was already running when the digest was logged.
+         * Encodes this response. It includes an application version and an uptime, which only members of format level 8
+         * read. The uptime is always 0, because a higher value could make such a member stop itself.
          */
         byte[] encode(int applicationVersion) {
             return new ByteWriter()
@@ -76,7 +81,10 @@ public final class EffectMismatchPoller {
     private final RequestTimer timer;
     private final Runnable onAccepted;
 
-    /** Whether most voters differ too. The leader is then the likely culprit, and must not take the others out of service. */
+    /**
+     * Whether the effects of most voters also differ from the digests in the log. The leader that wrote the digests is
+     * then probably at fault, so this member stays ready.
+     */
     private volatile boolean majorityDiffers;
 
     private int pollsSinceOffer;
@@ -114,7 +122,10 @@ public final class EffectMismatchPoller {
         return withholdsEffects() && !majorityDiffers;
     }
 
-    /** Returns whether this member is a learner that must not replace a voter that matches the log. */
+    /**
+     * Returns whether this member's promotion to voter must wait. A learner whose effects differ from the digests in
+     * the log must not replace a voter whose effects match.
+     */
     public boolean delaysPromotion() {
         return isUnready()
                 && membership
@@ -124,14 +135,20 @@ public final class EffectMismatchPoller {
                         .contains(proposals.node().id());
     }
 
-    /** Called when a mismatch begins. */
+    /**
+     * Starts polling the voters. Called when this member finds that the effects that it computed differ from a digest
+     * in the log.
+     */
     public void begin() {
         majorityDiffers = false;
         pollsSinceOffer = POLLS_PER_OFFER;
         pollLater(Objects.requireNonNull(detector.mismatch()), 0);
     }
 
-    /** Catches up first, so that the poll covers the current voters and the latest digest. */
+    /**
+     * Schedules a poll of the voters. This member first applies all committed entries, so that the poll uses the
+     * current voters and the latest digest.
+     */
     private void pollLater(Mismatch mismatch, long delayNanos) {
         MemberTiming timing = proposals.timing();
         if (isOpen(mismatch)) {

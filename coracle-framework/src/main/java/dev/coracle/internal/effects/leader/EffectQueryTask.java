@@ -53,7 +53,8 @@ public record EffectQueryTask<T>(
             BiConsumer<T, ByteWriter> writer,
             Reader<T> reader) {}
 
-    // A restored copy has no message history, even before it has its own identity.
+    // A group that was restored under a new name reports no sent or received messages, even before it has logged its
+    // own ID.
     private static final Question<MessagePositions> POSITIONS = new Question<>(
             1,
             (state, task) -> state.origin().hasBegunAs(task.name)
@@ -94,8 +95,8 @@ public record EffectQueryTask<T>(
     /**
      * Creates a query for the last message that a group has received from a sender.
      *
-     * @param index if not 0, any state from this log index on may be read, so that the query does not wait for a slow
-     *     state machine
+     * @param index the minimum log index of the state to read, or 0 for a linearizable read. With an index, the query
+     *     need not wait for a slow state machine to apply later entries.
      */
     static EffectQueryTask<DeliveryReceipt> receiptFor(String group, long sender, long index) {
         return new EffectQueryTask<>(RECEIPT, group, new EffectId(index, sender, 0), null);

@@ -16,8 +16,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes a group's pending effects, for its status, its warnings and the messages that refuse commands. Thread-safe,
- * and never blocks.
+ * Describes a group's pending effects (outgoing events, messages and timers) for its status, its warnings and its error
+ * messages. Thread-safe, and never blocks.
  */
 public final class EffectStatusReporter {
     /**
@@ -62,7 +62,8 @@ public final class EffectStatusReporter {
     }
 
     public EffectsStatus status() {
-        // Read the stored work first, so that work that moves to a backlog in the meantime is not missed.
+        // Read the state machine's stored work before the outboxes, so that work that moves to an outbox between the
+        // two reads is not missed.
         StoredWork stored = storedWork();
         EffectOrigin origin = state.origin();
         EffectState.Counts counts = state.counts();
@@ -125,7 +126,8 @@ public final class EffectStatusReporter {
             return MessageSender.HELD;
         }
         String problem = leads() ? dispatcher.problemOf(address) : "";
-        // Hide a stale "held" problem: the dispatcher notices a release only at its next attempt.
+        // Hide the "effects are held" problem if an operator has released them since. The dispatcher clears it only at
+        // its next delivery attempt.
         return (problem.equals(EventBatchSender.HELD) || problem.equals(MessageSender.HELD))
                         && state.origin().publishingCluster() == clusterId
                 ? ""
@@ -218,8 +220,8 @@ public final class EffectStatusReporter {
     }
 
     /**
-     * Returns the failure for a command that a full limit refuses. It names the largest outbox, whose recipient may
-     * itself be full.
+     * Returns the failure for a command that is refused because a memory limit has been reached. If undelivered events
+     * and messages are the cause, the error names the topic or recipient with the largest backlog.
      */
     Failure overloaded(EffectMemoryLimits.Part full) {
         String cause = full.equals(limits.backlog)

@@ -15,9 +15,10 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Supplies the timestamps for the entries of a group with effects or idempotency keys: the leader's wall clock,
- * corrected by the {@link ClockSkewMonitor}. After an election or a jump of the wall clock, entries wait in order for the
- * next check; the {@link ProposalThrottle} bounds their number. At all other times, this class takes no lock. Thread-safe.
+ * Supplies the timestamps for the log entries of a group that uses effects or idempotency keys. A timestamp is the
+ * leader's wall clock, corrected by the {@link ClockSkewMonitor}'s comparison with the other members. After an election
+ * or a jump of the wall clock, entries wait in order for a new comparison. At all other times, this class takes no
+ * lock. Thread-safe.
  */
 public final class EntryTimestampClock {
     /**
@@ -28,7 +29,8 @@ public final class EntryTimestampClock {
     static final long MAX_AGE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
-     * The conditions under which a clock check was made. The check's result is valid for as long as they hold.
+     * The leader and the local clock offset at the time of a clock comparison. The comparison's result stays valid
+     * while both are unchanged.
      *
      * @param offsetMillis the wall clock minus the monotonic clock
      */
@@ -96,8 +98,8 @@ public final class EntryTimestampClock {
     }
 
     /**
-     * Calls {@code propose} with the timestamp for an entry. Otherwise fails {@code reply} with an outcome that says
-     * that the entry was not applied.
+     * Calls {@code propose} with the timestamp for an entry. If no timestamp is available in time, fails {@code reply}
+     * with an error that tells the caller that its request had no effect.
      */
     void stamp(long deadlineNanos, Reply<?> reply, LongConsumer propose) {
         long calendarMillis = timing.clock().timeMillis();
@@ -131,8 +133,8 @@ public final class EntryTimestampClock {
     }
 
     /**
-     * Returns whether {@link #nowMillis} is based on a valid check. If not, starts a check, provided that checks are
-     * enabled.
+     * Returns whether the local clock has been compared with the other members' clocks, and the result is still valid.
+     * If not, starts a new comparison, provided that the group uses them.
      */
     boolean isChecked() {
         boolean valid = validAt(timing.clock().timeMillis()) != null;
@@ -143,8 +145,8 @@ public final class EntryTimestampClock {
     }
 
     /**
-     * Returns the time that decides which timers and keys are due. A jump of the wall clock is ignored until it has
-     * been checked.
+     * Returns the time that decides which timers are due and which idempotency keys have expired. A jump of the wall
+     * clock is ignored until the clock has been compared with the other members' clocks.
      */
     long nowMillis() {
         long calendarMillis = timing.clock().timeMillis();
@@ -157,8 +159,8 @@ public final class EntryTimestampClock {
     }
 
     /**
-     * Returns the time for reports and refusals. A jump of the wall clock takes effect immediately, even before it has
-     * been checked.
+     * Returns the current time for use in status reports and error messages. Unlike {@link #nowMillis}, it follows a
+     * jump of the wall clock immediately.
      */
     long estimateMillis() {
         long calendarMillis = timing.clock().timeMillis();
@@ -176,12 +178,12 @@ public final class EntryTimestampClock {
         return new Basis(lead, nanos, offsetOf(timing.clock().timeMillis(), nanos));
     }
 
-    /** Returns the time that the wall clock would show if it had not jumped since the given basis. */
+    /** Returns the time that the wall clock would show now if it had not jumped since {@code basis} was recorded. */
     long calendarMillisBy(Basis basis) {
         return basis.offsetMillis - offsetOf(0, timing.nanoTime());
     }
 
-    /** Returns whether the leader is unchanged and the wall clock has not jumped since the given basis. */
+    /** Returns whether the leader is unchanged and the wall clock has not jumped since {@code basis} was recorded. */
     boolean holds(Basis basis) {
         return holds(basis, timing.clock().timeMillis(), timing.nanoTime());
     }

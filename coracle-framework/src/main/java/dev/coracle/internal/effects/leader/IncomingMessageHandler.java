@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Validates and logs incoming messages from other groups, on the recipient's leader. Thread-safe.
  *
- * <p>A full group accepts messages only from a sender that is at least as full. A group therefore only waits for fuller
- * groups, so a cycle of full groups cannot deadlock. Messages then move only from fuller groups to emptier ones, and
- * all full groups refuse clients' commands, so no backlog grows without bound.
+ * <p>A group that has reached its memory limit accepts messages only from a sender that is at least as full. Groups
+ * that send to each other in a cycle therefore cannot deadlock. Memory stays bounded, because messages then move only
+ * from fuller groups to emptier ones, and full groups refuse clients' commands.
  */
 public final class IncomingMessageHandler<C> {
     private final MemberConfiguration<C, ?, ?> settings;
@@ -104,7 +104,7 @@ public final class IncomingMessageHandler<C> {
             MessagePayload message = MessagePayload.decode(item.payload());
             return message.isReturn() || check(message).room();
         } catch (MalformedException | CommandRefusedException | IllegalArgumentException e) {
-            return true; // Returning the message needs capacity.
+            return true; // The message will be returned to its sender, which needs memory.
         }
     }
 
@@ -157,10 +157,10 @@ public final class IncomingMessageHandler<C> {
     }
 
     /**
-     * Proposes an entry for each message of a batch.
+     * Proposes a log entry for each message of a batch.
      *
-     * @param term the term in which the receipts were checked; in a later term, another leader may have sent more
-     *     messages
+     * @param term the term in which the batch was checked against the messages already received. That check is not
+     *     valid in a later term, because another leader may have logged more messages.
      */
     private void propose(
             MessageBatch delivery,
@@ -205,8 +205,8 @@ public final class IncomingMessageHandler<C> {
     }
 
     /**
-     * Completes a reply when all entries of a batch have completed: with the last receipt, or with a failure if there
-     * is no receipt.
+     * Collects the results of the log entries of one message batch. When all have completed, it replies with the
+     * receipt of the last applied message, or with a failure if none was applied.
      */
     private static final class Collector implements Reply<@Nullable Object> {
         private final Reply<DeliveryReceipt> reply;

@@ -13,12 +13,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Consecutive messages in transit from one group's leader to another group's leader.
  *
- * @param sender the sender's identity
+ * @param sender the ID of the sending group
  * @param predecessor the message that precedes the first one; null if the first message may follow any other
- * @param fill the sender's ratio of usage to limit; see {@link IncomingMessageHandler}
+ * @param fill the fraction of its memory limit that the sender uses; a full recipient accepts messages only from a
+ *     sender that is at least as full
  * @param messages at least one message; only the IDs and payloads are transmitted
- * @param senderCluster the sender's cluster ID, which changes with a restore or a recovery; 0 from a host of level 7
- * @param recipientCluster the recipient's cluster ID, from the same state of the catalogue
+ * @param senderCluster the sender's cluster ID, which changes with a restore or a recovery; 0 if the sending host has
+ *     format level 7
+ * @param recipientCluster the recipient's cluster ID, according to the sender's catalogue
  */
 public record MessageBatch(
         long sender,

@@ -128,7 +128,10 @@ public final class MessageGapTracker {
                 && !state.acceptsGap(address.name());
     }
 
-    /** Accepts the known gap to a recipient, or otherwise the gap that a new comparison finds. */
+    /**
+     * Accepts a message gap between this group and a recipient, so that delivery resumes. If no gap is known yet, the
+     * recipient is first queried to find one.
+     */
     void accept(String group, long deadlineNanos, Reply<@Nullable Object> reply) {
         Runnable log = () -> logAcceptance(group, deadlineNanos, reply);
         if (has(group)) {

@@ -62,8 +62,8 @@ public final class MessageSender implements BatchSender {
                 .orElse(0);
         long deadlineNanos = proposals.timing().requestDeadlineNanos();
         Reply<DeliveryReceipt> checked = ReplyCallbacks.onDone(reply, receipt -> check(batch, target, receipt, reply));
-        // Require the messages' version first, because an older leader of the recipient could not decode them and would
-        // return them.
+        // First make sure that all hosts have the application version that the messages need. An older leader of the
+        // recipient could not decode them, and would return them.
         gate.pass(
                 version <= 0
                         ? CompatibilityVersion.NONE

@@ -128,8 +128,9 @@ public final class OutboxDispatcher {
     private void onFailure(EffectState.Batch batch, Progress progress, Failure failure, Runnable again) {
         OutboxAddress address = batch.address();
         if (address.kind() == OutboxAddress.Kind.TOPIC) {
-            // Halve the batch first, in case the receiver limits its request size. Then send single events, so that the
-            // oldest pending event is the failing one when an operator investigates.
+            // After the first failure, halve the batch, in case the receiver limits its request size. After further
+            // failures, send one event at a time, so that an operator can tell which event fails: the oldest pending
+            // one.
             progress.batchBytes = progress.pauseNanos == 0 ? bytesOf(batch) / 2 : 1;
         }
         String problem = MessagePayload.shortened(

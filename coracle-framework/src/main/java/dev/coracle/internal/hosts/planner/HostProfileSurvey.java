@@ -62,7 +62,10 @@ public record HostProfileSurvey(
                         .toList();
     }
 
-    /** Returns why a group's move cannot proceed at its target, or null if it can or there is no move. */
+    /**
+     * Returns why the target host of a group's replica move cannot take the replica, or null if it can or no move is in
+     * progress.
+     */
     public @Nullable String troubleOfMove(GroupRow row) {
         if (row.target() == 0) {
             return null;
@@ -76,7 +79,10 @@ public record HostProfileSurvey(
                 : (arrival.givenUp() ? "" : "its new replica has stopped: ") + arrival.failure();
     }
 
-    /** Returns the number of a group's copies, not counting the targets of current or undone moves, or lost hosts. */
+    /**
+     * Returns the number of a group's replicas that count as full copies of its data. This excludes replicas on lost
+     * hosts, and the target replica of a move that is in progress or was undone.
+     */
     int copies(GroupRow row, List<Long> voters) {
         return (int) row.replicas().stream()
                 .filter(replica -> replica.host() != row.target() && !isLost(replica.host(), voters))
@@ -89,7 +95,10 @@ public record HostProfileSurvey(
         return !voters.contains(host) && !answers(host);
     }
 
-    /** Returns whether a group has fewer {@link #copies} than it should, or still lists a replica on a lost host. */
+    /**
+     * Returns whether a group has fewer complete replicas than it should, or still lists a replica on a host that is
+     * lost.
+     */
     public boolean missesCopy(GroupRow row, List<Long> voters) {
         ReplicaAssignment assignment = row.assignment();
         return assignment != null
@@ -164,8 +173,8 @@ public record HostProfileSurvey(
     }
 
     /**
-     * Returns the replica count that the hosts have configured for a type. Empty unless all hosts have responded, and
-     * those with the type agree.
+     * Returns the replica count that the hosts have configured for a group type. The result is empty if some host has
+     * not responded, or if the hosts that have the type disagree.
      */
     Optional<Integer> agreedReplicas(List<Long> hosts, String type) {
         return profiles.keySet().containsAll(hosts)
@@ -175,8 +184,8 @@ public record HostProfileSurvey(
     }
 
     /**
-     * Returns the leader zone on which all responding hosts agree, which may be the empty string. Empty if they
-     * disagree.
+     * Returns the zone in which all responding hosts want leaders to be, or an empty optional if they disagree. The
+     * zone is the empty string if they have no preference.
      */
     Optional<String> agreedLeaderZone(List<Long> hosts) {
         return agreed(hosts, HostProfile::leaderZone);

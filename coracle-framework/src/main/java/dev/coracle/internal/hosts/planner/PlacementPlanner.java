@@ -54,14 +54,14 @@ public final class PlacementPlanner {
     private boolean lacksHeap;
 
     /**
-     * The hosts' free capacity. Computed on first use, since that visits all groups, which would be too slow for each
-     * creation.
+     * The hosts' free capacity, or null until it is first needed. It is computed lazily because that visits all groups,
+     * which would slow down every group creation.
      */
     private @Nullable FreeCapacity rooms;
 
     /**
-     * The groups that have all their replicas, are not being moved and have no step yet, by type. The most frequently
-     * moved ones come last.
+     * The groups that may be moved to improve the balance, by group type. These are the groups that have all their
+     * replicas, and have no move in progress or planned. The groups that have been moved most often come last.
      */
     private final Map<String, List<GroupRow>> movable = new TreeMap<>();
 
@@ -108,8 +108,9 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Returns why the planner cannot move a group to a host, or null if it can. Unlike {@link #refusalOf}, also checks
-     * for recently failed moves, which do not restrict operators.
+     * Returns why the planner cannot move a group's replica to a host, or null if it can. In addition to the checks of
+     * {@link #refusalOf}, a recently failed move to that host prevents the move. Moves that an operator requests skip
+     * this extra check.
      */
     private @Nullable String hindrance(GroupRow row, long host) {
         FailedMove failure = failures.barring(row, host);
@@ -139,8 +140,9 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Chooses the hosts for newly declared groups. If there are too few {@link #takers}, a minority of the replicas
-     * goes to hosts that are unreachable or lack the type, or the groups get fewer replicas.
+     * Chooses the hosts for newly declared groups. If too few hosts can take a replica now, a minority of the replicas
+     * may go to hosts that are unreachable or lack the group type. If that is still not enough, the groups get fewer
+     * replicas.
      *
      * @throws IllegalArgumentException if no host can take a replica, or the hosts become full
      */
@@ -154,10 +156,10 @@ public final class PlacementPlanner {
 
     /**
      * Chooses the hosts for a group that is created or restored at run time. A majority of its replicas must go to
-     * available hosts, and only unreachable hosts excuse the rest.
+     * hosts that can take them now. The others may go to hosts that are unreachable.
      *
-     * @param replicas the number of replicas, or 0 for one on every voter, in which case only the result's leader is
-     *     used
+     * @param replicas the number of replicas, or 0 for one on every voting host, in which case only the result's leader
+     *     is used
      * @throws IllegalArgumentException if too few hosts can take the group
      */
     public GroupLayout placeNow(String group, String type, int replicas) {
@@ -190,8 +192,9 @@ public final class PlacementPlanner {
                 throw tooFewHosts(name, type);
             }
             long leader = loads.bestLeader(hosts);
-            // Fill up with hosts that are unreachable or lack the type; they vote once they are back with the type.
-            // Otherwise a group with two replicas would not survive the loss of one disk until it has grown.
+            // Place the remaining replicas on hosts that are unreachable or lack the group type. They start to vote as
+            // soon as those hosts run with the type. With only two replicas, a group would not survive the loss of one
+            // disk.
             state.hosts().stream()
                     .filter(host -> survey.mayTakeLater(host, type) && !loads.isFull(host))
                     .sorted(Comparator.comparing(survey::answers).thenComparing(loads.emptiestFirst(type)))
@@ -251,10 +254,11 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Checks that the voting hosts have capacity for the replicas of the drained hosts, which must not be voters in
-     * this planner's catalogue. The check passes if all candidates are unreachable; the moves then wait.
+     * Checks that the voting hosts have enough capacity for the replicas of the hosts that are being drained. In this
+     * planner's catalogue, the drained hosts must already be non-voters. If all possible targets are unreachable, the
+     * check passes, and the moves wait for them.
      *
-     * @throws IllegalArgumentException with the figures if a replica fits on no other host
+     * @throws IllegalArgumentException if a replica fits on no other host
      */
     public void requireRoomFor(List<Long> drained) {
         for (GroupRow row : byUrgency()) {
@@ -279,8 +283,8 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Returns all groups, starting with those that need another host: by fewest copies, then fewest failed moves, then
-     * largest size.
+     * Returns all groups, with those that need another replica first. Among those, groups with fewer replicas come
+     * first, then groups with fewer failed moves, and then larger groups.
      */
     private List<GroupRow> byUrgency() {
         Map<Boolean, List<GroupRow>> needy = state.groups().values().stream()
@@ -324,7 +328,8 @@ public final class PlacementPlanner {
                 reasons.put(row.name(), failed.getOrDefault(row.id(), whyGone(row.target())));
                 undo(row);
             } else {
-                // Drop hosts that have left in the meantime, because a move waits for all replicas that stay.
+                // Drop the hosts that have left the cluster since the move began. The move could not finish otherwise,
+                // because it waits for every replica that is to stay in the group.
                 add(row, filledUp(keepers(row), row, replicasOf(row)), replicasOf(row), row.target());
             }
         }
@@ -341,8 +346,9 @@ public final class PlacementPlanner {
     // ---- the number of replicas
 
     /**
-     * Returns whether a move is stuck because its group has no leader. A group whose replicas all run is merely
-     * electing one, and {@link #mend} reports a group with too few replicas.
+     * Returns whether a replica move is stuck because its group has no leader. Returns false if all of the group's
+     * replicas are running, since an election is then under way. Also returns false for a group with too few replicas,
+     * which {@link #mend} reports.
      */
     private boolean isMovedWithoutLeader(GroupRow row, int replicas) {
         return row.assignment() != null
@@ -368,8 +374,8 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Fills up a group's hosts with non-voting hosts that still run a replica, until those can be replaced. A lost
-     * host's replica is then removed instead.
+     * Extends a list of hosts to the wanted replica count with non-voting hosts that still run a replica of the group.
+     * Such a replica is thus kept until it can be replaced, and a replica on a lost host is removed instead.
      */
     private List<Long> filledUp(List<Long> hosts, GroupRow row, int replicas) {
         Stream<Long> running = row.replicas().stream()
@@ -385,7 +391,8 @@ public final class PlacementPlanner {
         List<Long> hosts = Stream.concat(
                         row.hosts(false).stream().filter(host -> host != row.target()),
 
-                        // Sort by failures, because the target of an earlier failed move may also still be leaving.
+                        // Prefer hosts to which no move has failed, because the leaving replicas may include the target
+                        // of an earlier failed move.
                         row.hosts(true).stream()
                                 .filter(host -> mayKeep(host, row))
                                 .sorted(Comparator.comparingInt(host -> failures.rank(row, host))))
@@ -417,7 +424,8 @@ public final class PlacementPlanner {
                         + " replicas on hosts that can keep them: "
                         + (hasLeader ? refusals(hosts, host -> hindrance(row, host)) : whyNoLeader(row)));
             }
-            // If nothing else changes, a voter that lacks the type keeps its replica, as happens during an upgrade.
+            // If there is no target and all of the group's hosts are voters, keep the replicas where they are. A host
+            // may lack the group type temporarily during an upgrade.
             List<Long> next = target.isEmpty() && state.hosts().containsAll(row.hosts())
                     ? row.hosts(false)
                     : filledUp(target.map(host -> with(hosts, host)).orElse(hosts), row, replicas);
@@ -443,8 +451,8 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Returns the hosts to keep when a group has too many replicas. Keeps all of them unless enough are running the
-     * group.
+     * Returns the hosts to keep when a group has too many replicas. If too few of its replicas are running, all hosts
+     * are kept.
      */
     private List<Long> withoutSurplus(GroupRow row, List<Long> hosts, int replicas) {
         List<Long> kept = hosts.stream().filter(host -> survey.runs(host, row)).toList();
@@ -545,7 +553,10 @@ public final class PlacementPlanner {
         return failures.barring(row, to) == null && rooms().fits(row, to);
     }
 
-    /** Reports an obstacle for each group that should move to a host but is blocked by a recently failed move. */
+    /**
+     * Adds an explanation to the plan for each group that should move to a host, but cannot because a move there has
+     * failed recently.
+     */
     private void noteBarredMoves(String type, List<GroupRow> rows) {
         for (long to : takers(type)) {
             for (GroupRow row : rows) {
@@ -582,8 +593,8 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Looks for a chain of leadership transfers from a host to one that leads at least two groups fewer. This balances
-     * hosts that have no group in common.
+     * Looks for a chain of leadership transfers from the host {@code first} to a host that leads at least two fewer
+     * groups. A chain is needed to balance two hosts that have no group in common.
      */
     private void passLeadershipAlong(long first, List<GroupRow> rows) {
         Map<Long, GroupRow> reachedBy = new HashMap<>();
@@ -624,8 +635,8 @@ public final class PlacementPlanner {
     }
 
     private boolean add(GroupRow row, List<Long> hosts, int replicas, long target, long leader) {
-        // Count a non-voting host until it is removed as lost, unless it is unreachable and its replica has a
-        // successor.
+        // A replica on a non-voting host still counts toward the group's minimum number of voters until that host is
+        // removed. The exception is an unreachable host whose replica already has a replacement.
         long waiting = row.replicas().stream()
                 .map(ReplicaRow::host)
                 .filter(host -> survey.members().contains(host)
@@ -646,8 +657,8 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Returns the number of moves that each host is receiving. Moves of leaderless groups transfer nothing, and are not
-     * counted so that they do not block others.
+     * Returns the number of replicas that are being moved to each host. Moves of leaderless groups are not counted,
+     * because they transfer no data and should not block other moves.
      */
     private Map<Long, Integer> movesTo() {
         Map<Long, Integer> counts = new HashMap<>();
@@ -658,18 +669,19 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Returns how many of the target's move slots a move takes. A retried move takes all, since it may have failed
-     * because of a concurrent one.
+     * Returns how much a move counts toward the target host's limit on concurrent moves. A move that has failed before
+     * uses up the whole limit, because a concurrent move may have caused that failure.
      */
     private int share(GroupRow row, long target) {
         return failures.rank(row, target) > 0 ? MOVES_PER_HOST : 1;
     }
 
     /**
-     * Splits the steps into those that start now and those that wait. A move waits for its best target rather than use
-     * another, from which the replica would have to move again.
+     * Splits the planned steps into those that start now and those that wait. If a move's best target host is busy, the
+     * move waits instead of using another host, from which the replica would have to move again.
      *
-     * @param needed the number of essential steps; the later ones only improve zones, balance or leaders
+     * @param needed the number of essential steps at the start of the list; the remaining steps only improve the
+     *     distribution of replicas and leaders
      */
     private PlacementPlan schedule(int needed, Set<Long> failed) {
         boolean copying = steps.stream()

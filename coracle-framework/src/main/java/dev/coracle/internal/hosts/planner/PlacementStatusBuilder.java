@@ -19,7 +19,10 @@ import java.util.stream.Stream;
 
 /** Builds the placement status for operators from the catalogue, the hosts' profiles and the plan. */
 public record PlacementStatusBuilder(CatalogueState state, HostProfileSurvey survey, PlacementPlan plan) {
-    /** Returns the placement status, with {@code doubts} listed before the other obstacles. */
+    /**
+     * Returns the placement status. The messages in {@code doubts} are listed first among the reasons why groups are
+     * not placed as they should be.
+     */
     public PlacementStatus status(List<String> doubts, Function<GroupRow, Duration> ageOfMove) {
         FailedMoves failures = new FailedMoves(survey);
         return new PlacementStatus(

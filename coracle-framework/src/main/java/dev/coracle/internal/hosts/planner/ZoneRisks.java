@@ -21,8 +21,8 @@ record ZoneRisks(CatalogueState state, HostProfileSurvey survey) {
     private static final int MAX_NAMES = 3;
 
     /**
-     * Returns the groups that the loss of each zone would stop. Empty for a cluster in a single zone, which is not
-     * meant to survive that.
+     * Returns, for each zone, the groups that would lose their majority if that zone failed. The result is empty if all
+     * hosts are in one zone, because such a cluster is not meant to survive a zone failure.
      */
     Map<String, List<String>> atRisk() {
         Map<String, List<String>> risks = new TreeMap<>();

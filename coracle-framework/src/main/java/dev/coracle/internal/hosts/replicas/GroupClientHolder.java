@@ -7,8 +7,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a host's route to one group and its client for that group. Each is created on first use, and lives as long as
- * the group's slot. Thread-safe.
+ * Holds a host's route to one group's leader, and the host's client for that group. Each is created on first use, and
+ * is kept for as long as the host knows the group. Thread-safe.
  */
 public final class GroupClientHolder {
     private final AtomicReference<@Nullable LeaderRoute> route = new AtomicReference<>();

@@ -3,9 +3,15 @@ package dev.coracle.internal.hosts.replicas;
 import dev.coracle.World;
 import dev.coracle.internal.hosts.planner.FreeCapacity;
 
-/** Measures a host's heap. Only {@link #isFull} excludes garbage, so no other figure may be the reason for a refusal. Thread-safe. */
+/**
+ * Measures a host's heap. Only {@link #isFull} excludes garbage, so it is the only method on which a decision to refuse
+ * a replica may be based. Thread-safe.
+ */
 public record HeapGauge(World.Threads threads) {
-    /** Above this usage, the next regular garbage collection may come too late to give up a replica. */
+    /**
+     * The heap usage, in percent, above which a garbage collection is forced to measure the live objects. Waiting for
+     * the next regular collection could leave no time to abort an incoming replica.
+     */
     private static final int URGENT_PERCENT = 90;
 
     /** The heap's capacity, or 0 if it is unknown. */
@@ -23,7 +29,10 @@ public record HeapGauge(World.Threads threads) {
         return threads.usedHeapBytes();
     }
 
-    /** Whether live objects exceed the limit. If the JVM's figures suggest so, this method forces a collection to make sure. */
+    /**
+     * Returns whether live objects exceed the permitted share of the heap. If the JVM's figures suggest that they do,
+     * this method forces a garbage collection to confirm it.
+     */
     boolean isFull() {
         long usedBytes = usedBytes();
         if (!exceeds(usedBytes, FreeCapacity.MAX_HEAP_PERCENT)

@@ -39,8 +39,8 @@ public final class HostHealth implements HostedGroupsStatus {
     private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 
     /**
-     * For this many election timeouts after its start, a host does not become ready unless a leader has confirmed its
-     * catalogue.
+     * The number of election timeouts for which a starting host waits for the root group's leader to confirm that its
+     * catalogue is current. Until that confirmation or the end of this time, the host is not ready.
      */
     private static final int CONFIRMATION_TIMEOUTS = 5;
 
@@ -61,7 +61,10 @@ public final class HostHealth implements HostedGroupsStatus {
     private volatile ReplicaStatusSummary latest;
     private volatile long startNanos;
 
-    /** The other hosts' latest reports. Empty unless this host's start has needed them and is still in progress. */
+    /**
+     * The other hosts' latest reports on their replicas. They are collected only while this host is starting and needs
+     * them to decide whether it is ready. Otherwise this field holds no reports.
+     */
     private volatile ReplicaSurvey.Answers otherHosts = NO_ANSWERS;
 
     /**
@@ -139,7 +142,8 @@ public final class HostHealth implements HostedGroupsStatus {
 
     @Override
     public void addTo(RaftStatus root, long deadlineNanos, Reply<RaftStatus> reply) {
-        // Read the catalogue second, so that it includes the replicas that ended the wait for missing copies.
+        // Check for unreplaced replicas before reading the catalogue. If the check finds none, the catalogue then
+        // includes their replacements.
         String missing = copies.unreadyReason();
         CatalogueState state = catalogue.get();
         long nowNanos = timing.nanoTime();

@@ -11,14 +11,19 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Decides when a host becomes ready after its start: when each of its replicas has once caught up and voted, in a group that
- * no longer depends on former hosts. Until then, stopping the next host could leave groups without a majority.
+ * Decides when a host becomes ready after its start. Each of its replicas must have caught up and become a voter, in a
+ * group that no longer depends on former hosts. Before that, stopping the next host could leave groups without a
+ * majority.
  *
- * <p>A replica that fails, hangs or finds no leader keeps the host unready while its group runs on other hosts, so a bad release
- * halts its own rollout. A group that is broken on all hosts must not take them out of service, and is not awaited. Thread-safe.
+ * <p>If a replica fails, hangs or finds no leader while its group works on other hosts, this host stays unready, so
+ * that a bad release halts its own rollout. A group that is broken on all hosts is ignored, so that it does not take
+ * every host out of service. Thread-safe.
  */
 final class HostStartupReadiness {
-    /** The time since which a replica has had this {@link ReplicaStatusSample#progress}, without a sign that its group runs elsewhere. */
+    /**
+     * Records that a replica is stalled: its {@link ReplicaStatusSample#progress} value has not changed since
+     * {@code sinceNanos}, and no other host has been seen running its group during that time.
+     */
     private record Stall(long progress, long sinceNanos) {}
 
     private final long host;
@@ -36,7 +41,7 @@ final class HostStartupReadiness {
 
     private volatile boolean needsSurvey;
 
-    /** Once set, this flag stays set. */
+    /** Whether the host has become ready. Once set, this flag stays set. */
     private volatile boolean ready;
 
     HostStartupReadiness(long host, long patienceNanos, Function<String, List<Optional<GroupStatus>>> otherReplicas) {
@@ -57,7 +62,10 @@ final class HostStartupReadiness {
         return needsSurvey;
     }
 
-    /** Restarts the timeouts while the host itself is unready, because its replicas may then lack leaders in healthy groups. */
+    /**
+     * Restarts the timers that detect stalled replicas. Called while the host itself is unready, because its replicas
+     * may then lack a leader even though their groups are healthy.
+     */
     synchronized void onHostUnready() {
         stalls.clear();
     }
@@ -108,7 +116,8 @@ final class HostStartupReadiness {
      */
     private boolean isExempt(ReplicaStatusSample sample, long nowNanos) {
         String name = sample.status().name();
-        // A group keeps a former host until all current hosts vote, which a replica on a third host may prevent.
+        // A replica that has caught up is only waiting for its group to remove a former host. That happens once all
+        // current hosts vote, so the delay may be caused by another host.
         boolean waitsForOthers = sample.isCaughtUp(host);
         long progress = waitsForOthers ? 0 : sample.progress();
         List<Optional<GroupStatus>> others = otherReplicas.apply(name);

@@ -12,10 +12,11 @@ import dev.coracle.wal.WalOptions;
 import java.io.IOException;
 
 /**
- * Aborts a replica that is being moved to this host before it fills the heap or the disk. Thread-safe.
+ * Aborts a replica that is being moved to this host if it is about to fill the heap or the disk. Thread-safe.
  *
- * <p>Invariant: the guard ends, and its marker file is durably deleted, before the replica applies its own addition to
- * the group. The replica cannot vote until then, so no majority depends on an aborted replica.
+ * <p>The guard is switched off, and its {@link LoadingMarkerFile} is durably deleted, before the replica applies the
+ * entry that adds it to the group. The replica cannot vote before that, so aborting it never costs the group its
+ * majority.
  */
 final class IncomingReplicaGuard implements ReplicaSizeTracker.Listener {
     /** The stop cause of a replica that was aborted for lack of heap or disk space. */

@@ -7,12 +7,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The group types and group declarations that were configured on a host's builder. */
 public interface KnownGroupTypes {
-    /** Returns the plans of the declared groups, by group name. */
+    /** Returns the settings for starting each declared group's replica, by group name. */
     Map<String, ReplicaStartSettings> plans();
 
     /**
-     * Returns the plan for a group that this host does not declare, or null if it lacks the type. Called on the root
-     * group's worker.
+     * Returns the settings for starting a replica of a group that this host does not declare, or null if this host
+     * lacks the group's type. Called on the root group's worker.
      */
     @Nullable
     ReplicaStartSettings planFor(GroupRow row);
@@ -27,6 +27,6 @@ public interface KnownGroupTypes {
     /** Returns whether a type was registered for groups that are created at run time. */
     boolean isRegistered(String type);
 
-    /** Returns whether the commands of any type have effects. */
+    /** Returns whether any group type can produce effects, which are outgoing events, messages and timers. */
     boolean hasEffects();
 }

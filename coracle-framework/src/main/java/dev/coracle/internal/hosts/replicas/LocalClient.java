@@ -6,6 +6,7 @@ import dev.coracle.internal.version.VersionGate;
 /**
  * The components of a host's own client for one group.
  *
- * @param nonce a random number for session IDs; within a group, the log index makes them unique
+ * @param nonce a random number that becomes part of the client's session IDs. It need not be unique, because each
+ *     session ID also contains a log index.
  */
 public record LocalClient(PendingRequestTracker requests, VersionGate gate, long nonce) {}

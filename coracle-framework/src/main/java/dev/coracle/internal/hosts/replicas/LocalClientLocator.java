@@ -63,14 +63,15 @@ final class LocalClientLocator extends HostedLeaderLocator {
             return null;
         } else if (task instanceof DeliverMessagesTask deliver
                 && deliver.delivery().recipientCluster() != row.clusterId()) {
-            // Refuse here, because a recipient's host at format level 7 would accept the messages.
+            // Refuse the messages here on the sending side, because an older receiving host (format level 7) would not
+            // notice that the recipient has been replaced.
             attempt.giveUp(ReplyCallbacks.refused("the recipient has been replaced"));
             return null;
         } else if (local == null || isAlwaysEncoded(task)) {
             return choose(attempt, nowNanos, row);
         } else if (task.kind() == CallKind.REQUIRE_VERSION || local.settings().service != null) {
-            // Use an encoded local call: a client's version task cannot run directly, and a service must check each
-            // command.
+            // Send the task to the local replica in encoded form, as a remote client would. Some tasks cannot run
+            // otherwise, and a built-in service such as the store must check each command.
             return toHost(ownHost, peers.local(), row, true);
         }
         local.route().send(attempt, attempt.tryDeadlineNanos() - nowNanos);
@@ -118,7 +119,10 @@ final class LocalClientLocator extends HostedLeaderLocator {
                         local.calls(), local.node(), slot.threads().queue(), () -> false);
     }
 
-    /** Does nothing, because the leader is learned from the local replica and from other hosts' refusals. */
+    /**
+     * Does nothing. This locator needs no leader lookup, because it learns the leader from the local replica and from
+     * other hosts' refusals.
+     */
     @Override
     protected void lookUp() {}
 

@@ -40,7 +40,10 @@ public record LocalHostProfiler(
         SharedReplicaFiles files,
         HeapGauge heap,
         BooleanSupplier awaitsVote) {
-    /** The minimum log size for which a snapshot is taken to refine a size estimate. */
+    /**
+     * The minimum size of a replica's log at which a snapshot is taken to get a more exact estimate of the replica's
+     * size.
+     */
     private static final long MIN_LOG_BYTES = 4 << 10;
 
     public HostProfile get() {
@@ -63,7 +66,8 @@ public record LocalHostProfiler(
             }
         }
         Map<Long, GroupSize> sizes = sizes(own);
-        // This figure is only displayed. The last garbage collection may be older than the states.
+        // Report at least the sum of the replicas' sizes, because the JVM's figure is from the last garbage collection
+        // and may be outdated. The result is only displayed.
         long usedBytes = Math.max(
                 heap.liveBytes(),
                 sizes.values().stream().mapToLong(GroupSize::heapBytes).sum());
@@ -83,8 +87,9 @@ public record LocalHostProfiler(
     }
 
     /**
-     * Takes snapshots of the replicas with long logs, because log entries that only overwrite others inflate a replica's
-     * estimated size. The snapshots run one after the other, longest log first, since each may need heap too.
+     * Improves the size estimates of replicas with long logs by taking snapshots of them. A long log inflates the
+     * estimate, because many of its entries only overwrite earlier data. The snapshots are taken one at a time, longest
+     * log first, because each may need extra heap.
      */
     public void refineSizes(long deadlineNanos) {
         record Candidate(GroupEngine<?, ?, ?> engine, long logBytes) {}
@@ -140,8 +145,9 @@ public record LocalHostProfiler(
     }
 
     /**
-     * Estimates each replica's state as the size of its snapshot plus its log. The heap's usage can only lower that estimate,
-     * so garbage never raises it above those sizes.
+     * Estimates the size of each replica's state as the size of its snapshot plus its log. The heap estimates are
+     * reduced if the JVM uses less heap than they add up to. They are never increased, because the JVM's figure
+     * includes garbage.
      */
     private Map<Long, GroupSize> sizes(List<ReplicaSlot> own) {
         record Stored(long group, boolean onHeap, long snapshotBytes, long logBytes) {}

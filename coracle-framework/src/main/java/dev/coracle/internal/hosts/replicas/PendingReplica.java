@@ -17,7 +17,7 @@ public final class PendingReplica<C, R extends @Nullable Object, S extends State
     private final CompletableFuture<GroupEngine<C, R, S>> started;
     private final CompletableFuture<StopReason> stopped;
 
-    @SuppressWarnings("unchecked") // The caller has compared the type with the group's.
+    @SuppressWarnings("unchecked") // The cast is safe, because the caller has checked the group's type.
     public PendingReplica(
             CompletableFuture<GroupEngine<?, ?, ?>> running,
             Supplier<String> whyNotRunning,
@@ -33,10 +33,7 @@ public final class PendingReplica<C, R extends @Nullable Object, S extends State
         return started.getNow(null);
     }
 
-    /**
-     * Returns the host's root group, which provides what all groups share. A group's initial members have the IDs of
-     * their hosts.
-     */
+    /** Returns the host's root group, which provides the services that all groups on the host share. */
     public GroupEngine<?, ?, ?> root() {
         return root;
     }

@@ -14,7 +14,8 @@ import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.function.BooleanSupplier;
 
 /**
- * Handles the calls to a hosted replica. Commands go through the group's queue, since application code validates them.
+ * Handles the remote calls to a hosted replica. Commands are handed to the group's own task queue, because validating
+ * them runs application code that may block.
  */
 public final class ReplicaCallHandler implements CallHandler {
     public static final String MEMBERS_FOLLOW_HOSTS =

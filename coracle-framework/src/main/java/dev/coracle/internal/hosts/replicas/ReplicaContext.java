@@ -94,7 +94,7 @@ record ReplicaContext(
         network.close();
     }
 
-    /** Does nothing, because the host sends the backups and ends them when it stops. */
+    /** Does nothing, because the host, not the replica, sends backups to clients and aborts them when it stops. */
     @Override
     public void closeBackups() {}
 }

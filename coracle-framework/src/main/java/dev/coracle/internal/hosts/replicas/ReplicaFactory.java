@@ -119,7 +119,8 @@ public final class ReplicaFactory {
         timer = rootResources.timer;
         clock = rootResources.timing.clock();
         random = new SplittableRandom(root.random().nextLong());
-        // Use reserved threads, since these also serve groups that must not wait for the state machine pool.
+        // Use the reserved threads, because these callbacks also serve groups that must never wait behind other groups'
+        // state machines.
         World.Threads shared = pools.forGroup("callbacks", true);
         sharedCallbacks = newCallbacks(shared);
         peers = new MonitoredPeerRegistry(
@@ -153,8 +154,8 @@ public final class ReplicaFactory {
     }
 
     /**
-     * Logs a warning for each skipped entry whose group is not in the catalogue. A joining host may still learn of the
-     * group later.
+     * Logs a warning for each log entry that is configured to be skipped, but whose group is not in the catalogue. This
+     * is not an error, because a joining host may learn of the group later.
      */
     void warnOfStraySkips(CatalogueState state) {
         for (ClusterEntryId entry : host.skippedEntries) {
@@ -212,7 +213,8 @@ public final class ReplicaFactory {
                 engine.replica().footprint().setListener(arrival);
                 engine.transfers().reception().onStep(arrival::checkDisk);
             }
-            // Exempt services such as the store, which must not lose their sessions to the application's groups.
+            // Do not trim the sessions of built-in services such as the store, so that the application's groups cannot
+            // crowd those sessions out.
             if (settings.service == null) {
                 ByteBudget.Share share = budgets.openSessions();
                 var unused = lifecycle.stopped().thenRun(share::close);
@@ -247,8 +249,8 @@ public final class ReplicaFactory {
     }
 
     /**
-     * Stops the whole host if a replica has lost acknowledged entries. All replicas share one journal, so the others
-     * may have lost their votes.
+     * Stops the whole host if one replica has lost entries that it had acknowledged. All replicas share one log on
+     * disk, so the other replicas may have lost entries or votes too.
      */
     private void stopHostIfOutdated(StopReason reason) {
         if (reason.cause() instanceof Check.LostEntriesException lost && !lost.isLeadersLoss()) {

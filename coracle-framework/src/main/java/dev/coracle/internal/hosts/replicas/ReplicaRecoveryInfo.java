@@ -15,7 +15,8 @@ import java.util.stream.Stream;
  * @param last the last entry of the replica's log
  * @param voters the member IDs of the voters; empty if the replica has not run
  * @param doubt why the group cannot currently be recovered from this replica; empty if its files were verified
- * @param source the source ID of the group's events; 0 if it has none or the host does not know it
+ * @param source the ID that identifies the group as the source of its published events; 0 if it has none or the host
+ *     does not know it
  * @param commit the replica's commit index
  * @param outgoing the outgoing voters of a joint configuration; empty otherwise, or if the host does not report them
  */
@@ -29,7 +30,7 @@ public record ReplicaRecoveryInfo(
         long source,
         long commit,
         List<Long> outgoing) {
-    /** The facts of a host that has no replica of the group. */
+    /** The report of a host that has no replica of the group. */
     public static final ReplicaRecoveryInfo NONE =
             new ReplicaRecoveryInfo(0, false, 0, new EntryId(0, 0), List.of(), "", 0, 0, List.of());
 

@@ -47,13 +47,16 @@ public final class ReplicaSet {
     private final KnownGroupTypes types;
     private final Consumer<Dropped.Stop> reports;
 
-    /** All slots, by group name. Modified only while synchronized, like the two maps below. */
+    /**
+     * The replica managers of all groups, by group name. Modified only while holding this object's lock, like the two
+     * maps below.
+     */
     private final NavigableMap<String, ReplicaSlot> slots = new ConcurrentSkipListMap<>();
 
-    /** The slots by group name, except those of groups that run only on other hosts. */
+    /** The replica managers by group name, excluding the groups that run only on other hosts. */
     private final NavigableMap<String, ReplicaSlot> own = new ConcurrentSkipListMap<>();
 
-    /** The slots of deleted groups whose replicas have not been dropped yet, by group ID. */
+    /** The replica managers of deleted groups whose files have not been deleted yet, by group ID. */
     private final Map<Long, ReplicaSlot> ending = new ConcurrentSkipListMap<>();
 
     /**
@@ -68,7 +71,7 @@ public final class ReplicaSet {
     /** The last catalogue state that was processed, or null before the first. Used only on the root group's worker. */
     private @Nullable CatalogueState followed;
 
-    /** Creates the slots of the declared groups. */
+    /** Creates the set, with a {@link ReplicaSlot} for each group that the application has declared. */
     public ReplicaSet(
             RaftNodeHolder root,
             ReplicaFactory factory,
@@ -136,7 +139,10 @@ public final class ReplicaSet {
         }
     }
 
-    /** Removes the slot of a deleted group and stops its replica. Returns {@link ReplicaSlot#down}. */
+    /**
+     * Removes a deleted group from this set and stops its replica. The future completes when the replica is down, with
+     * the voters that it last knew.
+     */
     private CompletableFuture<List<Long>> end(GroupRow deleted) {
         ReplicaSlot slot = Objects.requireNonNull(slots.remove(deleted.name()));
         ending.put(deleted.id(), slot);
@@ -161,8 +167,8 @@ public final class ReplicaSet {
     }
 
     /**
-     * Reports to the catalogue when replicas of deleted groups have stopped. One that has not run since this host
-     * started is reported immediately.
+     * Reports to the catalogue when this host's replicas of deleted groups have stopped. A replica that has not run
+     * since this host started is reported immediately.
      */
     private void reportDrops(DeletedGroups deletions, Map<Long, CompletableFuture<List<Long>>> downs) {
         Set<Long> awaited = new HashSet<>();
@@ -195,12 +201,18 @@ public final class ReplicaSet {
         slots.values().forEach(slot -> slot.refuseIfMissing(reason));
     }
 
-    /** Returns a group's slot, or null if the group is neither declared nor in the catalogue. */
+    /**
+     * Returns the object that manages this host's replica of a group, or null if the group is neither declared nor in
+     * the catalogue.
+     */
     public @Nullable ReplicaSlot slot(String name) {
         return slots.get(name);
     }
 
-    /** Returns a group's slot, or null unless the name still belongs to the group with the given ID. */
+    /**
+     * Returns the object that manages this host's replica of a group, or null if the name no longer belongs to the
+     * group with the given ID.
+     */
     public @Nullable ReplicaSlot slot(String name, long id) {
         ReplicaSlot slot = slots.get(name);
         GroupRow row = slot == null ? null : slot.row();
@@ -212,14 +224,15 @@ public final class ReplicaSet {
         return List.copyOf(slots.values());
     }
 
-    /** Returns the slots, except those of groups that run only on other hosts. */
+    /** Returns the replica managers of all groups, except for groups that run only on other hosts. */
     public List<ReplicaSlot> own() {
         return List.copyOf(own.values());
     }
 
     /**
-     * Returns whether any group may send messages. Local replicas may lag, so this also checks the types, and for
-     * unknown types the cluster's format level.
+     * Returns whether any group in the cluster may have effects (outgoing events, messages or timers). The local
+     * replicas may lag, so this method also checks the group types. For a type that this host lacks, it assumes effects
+     * if the cluster's format level supports them.
      */
     public boolean hasEffects() {
         return types.hasEffects()
@@ -231,8 +244,8 @@ public final class ReplicaSet {
     }
 
     /**
-     * Returns whether the set of groups may change: groups have been created, deleted, restored or placed at run time,
-     * or this host has a type for creating them.
+     * Returns whether the set of groups may change at run time. That is assumed if groups have already been created,
+     * deleted, restored or moved at run time, or if this host has registered a type for creating groups.
      */
     public boolean areChanging() {
         return factory.requires(CompatibilityVersion.PLACEMENT)
@@ -245,8 +258,8 @@ public final class ReplicaSet {
     }
 
     /**
-     * Returns a group's source for a consistent backup, or null unless its local replica is
-     * {@linkplain ReplicaSlot#serving serving}.
+     * Returns the source from which a consistent backup reads a group. Returns null if the local replica is not
+     * running, or is a follower that is being moved.
      */
     public @Nullable ConsistentBackupSource cutSource(String name, long id) {
         ReplicaSlot slot = id == 0 ? slot(name) : slot(name, id);

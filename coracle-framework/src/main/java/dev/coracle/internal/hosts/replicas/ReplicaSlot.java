@@ -29,8 +29,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages this host's replica of one group: it starts, stops and drops the replica as the group's catalogue row
- * changes. That runs on a dedicated worker, since it calls application code and reads files. Thread-safe.
+ * Manages this host's replica of one group. It starts, stops and deletes the replica as the group's catalogue row
+ * changes. This work runs on a dedicated worker, since it calls application code and reads files. Thread-safe.
  */
 public final class ReplicaSlot {
     private static final long RESTART_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -61,8 +61,8 @@ public final class ReplicaSlot {
     private volatile boolean deleted;
 
     /**
-     * Whether the previous replica contradicted the log before it became a voter, and was dropped when its move was
-     * undone. Modified only on the worker.
+     * Whether an earlier replica of this group stopped because this host's application was incompatible with the
+     * group's log, and was then dropped because its move to this host was undone. Modified only on the worker.
      */
     private volatile boolean hasContradicted;
 
@@ -73,8 +73,8 @@ public final class ReplicaSlot {
     private final CompletableFuture<VoidResult> dropped = new CompletableFuture<>();
 
     /**
-     * Whether the host is stopping. Guarded by {@code this}, which also guards starting a replica, so that none starts
-     * after the host has waited for all of them.
+     * Whether the host is stopping. Guarded by {@code this}. Replicas are started under the same lock, so that no
+     * replica can start after the host has begun to wait for all replicas to stop.
      */
     private boolean closed;
 
@@ -154,8 +154,9 @@ public final class ReplicaSlot {
     }
 
     /**
-     * Stops a replica that the catalogue no longer lists. If it is down, drops its files and returns true; otherwise
-     * schedules another update. The survivor of a recovery keeps its files for its successor.
+     * Stops a replica that the catalogue no longer lists. If the replica is already down, deletes its files and returns
+     * true. Otherwise schedules another update and returns false. The files are kept if a recovery restarts the group
+     * from them.
      */
     private boolean maybeEnd(ReplicaRow old, @Nullable ReplicaRow successor, boolean ends) {
         StartedReplica last = state.started();
@@ -241,8 +242,8 @@ public final class ReplicaSlot {
     }
 
     /**
-     * Frees the heap of an aborted replica without waiting for its move to be undone, which needs a majority of the
-     * hosts and may take long.
+     * Frees the heap of an incoming replica that was aborted. This does not wait for the move to be undone in the
+     * catalogue, because that needs a majority of the hosts and may take a long time.
      */
     private void release(StartedReplica replica, String reason) {
         if (state instanceof ReplicaSlotState.Started last && last.started().equals(replica)) {
@@ -343,8 +344,8 @@ public final class ReplicaSlot {
     }
 
     /**
-     * Returns a future that completes when all rows so far have been processed and the replica, if there is one, has
-     * reached the given stage.
+     * Returns a future that completes when the replica has reached the given stage of its startup. Pending catalogue
+     * changes are processed first. If there is no replica afterward, the future completes without waiting.
      */
     CompletableFuture<VoidResult> after(Function<StartedReplica, CompletableFuture<?>> stage) {
         CompletableFuture<VoidResult> reached = new CompletableFuture<>();
@@ -397,16 +398,17 @@ public final class ReplicaSlot {
     }
 
     /**
-     * Returns whether this host's application contradicts the group's log. That stays true after the move that revealed
-     * it is undone.
+     * Returns whether this host's application is incompatible with the group's log. If an incoming replica revealed the
+     * problem, the result stays true after that replica's move has been undone.
      */
     boolean contradictsLog() {
         return status().contradictsLog() || hasContradicted;
     }
 
     /**
-     * Returns whether the replica is not running although nothing has failed: the application closed it, or this host
-     * has never had the group's type, as during the rollout of a release that adds the type.
+     * Returns whether the replica is not running although nothing has failed. That is the case if the application
+     * closed the replica. It is also the case if this host has never had the group's type, as during the rollout of a
+     * release that adds the type.
      */
     boolean isIdleByChoice() {
         StartedReplica last = state.started();

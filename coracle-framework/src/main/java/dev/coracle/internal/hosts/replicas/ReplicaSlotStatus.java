@@ -67,8 +67,8 @@ public final class ReplicaSlotStatus {
             return state.problem();
         }
         String text = ReplicaRow.namingHosts(reason.text());
-        // The text may advise replacing the member, so explain how to replace only this replica. That cannot fix a
-        // missing class.
+        // The error text may advise replacing the whole member, so add how to replace only this replica. Omit that
+        // advice if a class is missing, because a new replica would fail too.
         return mayBeDamaged() && !lacksCode(reason.cause())
                 ? text + ". On a host, `cluster repair " + name + " --on " + host + "` replaces this replica alone"
                 : text;

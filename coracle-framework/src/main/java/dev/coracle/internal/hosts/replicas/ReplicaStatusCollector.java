@@ -46,8 +46,8 @@ public final class ReplicaStatusCollector {
                         samples.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> samples.stream().map(CompletableFuture::join).toList());
         if (!all.isDone()) {
-            // Use a timer, since a hanging event loop never fails its requests. Clear the task afterward, to release
-            // the samples.
+            // Enforce the deadline with a timer, since a hanging event loop never fails its requests. The reference is
+            // cleared on completion, so that the timer does not keep the samples in memory.
             AtomicReference<Runnable> giveUp = new AtomicReference<>(() -> {
                 for (int i = 0; i < slots.size(); i++) {
                     samples.get(i).complete(unanswered(slots.get(i), "no answer in time"));

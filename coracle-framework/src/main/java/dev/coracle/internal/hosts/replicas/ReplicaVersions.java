@@ -31,8 +31,8 @@ record ReplicaVersions(CompatibilityVersion own, GroupVersions hosts, VersionGat
     }
 
     /**
-     * Returns true. Only on-disk state machines need the other members' versions, and in a hosted group all are of the
-     * same kind.
+     * Returns true. The other members' versions matter only if on-disk and in-memory state machines can be mixed, which
+     * never happens in a hosted group.
      */
     @Override
     public boolean isMajorityKnown() {
@@ -45,7 +45,8 @@ record ReplicaVersions(CompatibilityVersion own, GroupVersions hosts, VersionGat
     }
 
     /**
-     * Runs {@code send} unless some host is too old. The check is skipped for format levels that every host supports.
+     * Runs {@code send} if all hosts support the needed version, and otherwise fails the reply. No check is made if the
+     * version is so old that every host supports it.
      */
     @Override
     public void unlessAnyIsOlder(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable send) {

@@ -16,7 +16,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * cannot drop one on its own: the leader proposes to close the least recently used ones.
  */
 final class SessionTrimmer {
-    /** The session memory that a group may always use: enough for a few hundred sessions, or the largest result. */
+    /**
+     * The heap that a group's client sessions may always use, regardless of other groups. It is enough for a few
+     * hundred sessions, or for one cached result of the maximum size.
+     */
     private static final long GUARANTEED_BYTES = 2L * ClientSessionTable.MAX_RESULT_BYTES;
 
     private final RaftNodeHolder node;
@@ -26,7 +29,10 @@ final class SessionTrimmer {
     /** The sessions whose closing has been proposed and is still pending. */
     private final Set<SessionId> closing = ConcurrentHashMap.newKeySet();
 
-    /** The bytes currently taken from {@link #share}. Used only on the applier thread. */
+    /**
+     * The number of bytes that this group's sessions currently take from the host's memory budget. Used only on the
+     * applier thread.
+     */
     private long heldBytes;
 
     SessionTrimmer(RaftNodeHolder node, ByteBudget.Share share, MemberTiming timing) {
@@ -36,8 +42,9 @@ final class SessionTrimmer {
     }
 
     /**
-     * Updates the share after the sessions have changed, and proposes to close any excess. Called on the applier
-     * thread. A failed proposal is retried at the next change.
+     * Updates the group's share of the host's memory budget after its sessions have changed. If the sessions exceed
+     * that share, proposes to close some of them. A failed proposal is retried at the next change. Called on the
+     * applier thread.
      */
     void onChange(ClientSessionTable sessions) {
         long bytes = sessions.heapBytes();

@@ -56,7 +56,8 @@ public final class SharedReplicaFiles {
     private CompletableFuture<?> released = CompletableFuture.completedFuture(VoidResult.DONE);
 
     /**
-     * The keys of the replicas that backups are reading, once per reader. Guarded by itself, like {@link #dropLater}.
+     * The keys of the replicas whose files are being read by backups. A key appears once per backup. Guarded by the
+     * list itself, like {@link #dropLater}.
      */
     private final List<Long> kept = new ArrayList<>();
 
@@ -100,8 +101,9 @@ public final class SharedReplicaFiles {
     }
 
     /**
-     * Commits all entries in a survivor's log, and appends the entries that make it the only member. A crash may leave
-     * any part of this done.
+     * Prepares the log of the surviving replica from which a group is recovered. It commits all entries, and appends
+     * entries that make this replica the only member. The method may run again after a crash has interrupted it at any
+     * point.
      */
     private void recover(ReplicaRow replica, SeedReplica seed) throws StorageException {
         try (LogStore log = storage.openLog(replica.key())) {
@@ -143,7 +145,7 @@ public final class SharedReplicaFiles {
     /** Verifies a replica's log and snapshot, which may take minutes, and returns a description of any damage. */
     public Optional<String> findDamage(long key) {
         CheckpointDirectories checkpoints = new CheckpointDirectories(disk, storage.snapshotsForReading(key));
-        // Close it before use, so that it deletes no files.
+        // Close the checkpoint directories before reading them, because a closed instance deletes no files.
         checkpoints.close();
         try {
             SnapshotMetadata snapshot = storage.verify(key);
@@ -186,7 +188,10 @@ public final class SharedReplicaFiles {
         Objects.requireNonNull(shapes.get(type)).onUndecodableData();
     }
 
-    /** Deletes the files of all replicas whose keys are not in the set. Those keys are never reused. */
+    /**
+     * Deletes the files of all replicas whose keys are not in the given set. This is safe because replica keys are
+     * never reused.
+     */
     void dropAllBut(Set<Long> listed) throws StorageException {
         for (long key : storage.keysWithFiles()) {
             if (key != HostStorage.ROOT && !listed.contains(key)) {
@@ -230,7 +235,7 @@ public final class SharedReplicaFiles {
         }
     }
 
-    /** Returns the extent of a replica's log, which is empty once the host has stopped. */
+    /** Returns the size and position of a replica's log. Once the host has stopped, the log is reported as empty. */
     HostStorage.Extent extent(long key) {
         try {
             return storage.extent(key);

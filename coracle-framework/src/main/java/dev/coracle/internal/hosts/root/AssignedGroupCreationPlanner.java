@@ -29,7 +29,8 @@ record AssignedGroupCreationPlanner(HostProfileCollector survey, Map<String, Int
     private Draft draft(CatalogueState state, CatalogueCommand.Declare missing, HostProfileSurvey answers) {
         List<Long> silent = answers.silent();
         if (!silent.isEmpty() && !state.hasAssignments()) {
-            // Wait for all hosts, because the first assigned group raises the cluster's format level.
+            // Wait until all hosts respond. The first group with a replica count raises the cluster's format level,
+            // which every host must support.
             return new Draft(
                     null,
                     Map.of(),

@@ -130,7 +130,10 @@ public final class CatalogueEditor {
         }
     }
 
-    /** Surveys all hosts, and passes the result to {@code next}. If {@code next} throws, the request is refused. */
+    /**
+     * Collects the profiles of all hosts, and passes them to {@code next}. If {@code next} throws, the request is
+     * refused.
+     */
     void survey(Reply<?> reply, Consumer<HostProfileSurvey> next) {
         survey.ask(answers -> {
             try {

@@ -12,9 +12,10 @@ import java.util.function.Consumer;
 /**
  * Delivers the catalogue states that a host may safely act on.
  *
- * <p>Invariant: no state is older than one delivered before, even across restarts. Otherwise the host could drop a
- * replica that it must keep, or start an empty replica under the ID of one that it has dropped. The root group applies
- * only entries whose commit index is durable, so it is enough to wait for the log replay, which needs no other host.
+ * <p>No delivered state is older than one that was delivered before, even across restarts. With an older state, the
+ * host could delete a replica that it must keep, or restart a deleted replica with an empty log. To ensure this, it is
+ * enough to wait for the root group's log replay at startup, because that group applies an entry only after its commit
+ * index is durable.
  */
 final class CatalogueFeed {
     private final GroupCatalogue catalogue;

@@ -8,14 +8,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Surveys the hosts, and drafts the command that creates those declared groups that can be created now. Used only on
- * the root group's worker.
+ * Asks the hosts which group types and capacity they have, and builds the command that creates those declared groups
+ * that can be created now. Used only on the root group's worker.
  */
 interface GroupCreationPlanner {
     /**
-     * The result of one survey.
+     * The outcome of one attempt to plan the creation of the declared groups.
      *
-     * @param command the command that creates the possible groups, or null if none is possible
+     * @param command the command that creates the groups that can be created now, or null if there are none
      * @param lacking the types that too few hosts have, each with the hosts that are known to lack it
      * @param reason why there is no command, if the cause is not a missing type
      * @param needsHosts whether the groups do not fit on the current hosts

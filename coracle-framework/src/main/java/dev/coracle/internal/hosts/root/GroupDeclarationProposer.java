@@ -16,14 +16,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * Proposes a host's group declarations until the catalogue has them or contradicts them. A declaration waits until a
- * majority of the hosts has its type, so a release that is tried on one host leaves nothing behind. Runs on the root
- * group's worker.
+ * Proposes a host's group declarations until the catalogue has accepted or refused them. A declaration is proposed only
+ * once a majority of the hosts has its group type, so that trying a new release on one host creates no groups. Runs on
+ * the root group's worker.
  */
 final class GroupDeclarationProposer {
     /**
-     * The maximum backoff between surveys, in election timeouts. It can be long, since the host that completes a
-     * majority declares immediately.
+     * The maximum backoff between checks of which group types the other hosts have, in election timeouts. A long
+     * backoff delays nothing, because the last host needed for a majority proposes the declaration itself when it
+     * starts.
      */
     private static final int MAX_PAUSE = 8;
 
@@ -39,7 +40,7 @@ final class GroupDeclarationProposer {
 
     private CatalogueState state = CatalogueState.EMPTY;
 
-    /** Whether a survey or a proposal is in progress. */
+    /** Whether the other hosts are being queried, or a proposal is in flight. */
     private boolean busy;
 
     /** The number of the current round. A scheduled retry is dropped if another round has started since. */

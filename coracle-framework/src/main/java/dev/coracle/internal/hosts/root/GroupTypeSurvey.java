@@ -28,13 +28,13 @@ import java.util.stream.Collectors;
  */
 public final class GroupTypeSurvey implements GroupCreationPlanner {
     /**
-     * The prefix of the message for a replica whose type is missing. It must not change, since released hosts report a
-     * missing type only by this text.
+     * The prefix of the error message for a replica whose group type the host does not have. It must not change,
+     * because this text is the only way to recognize that error in the status of an older host.
      */
     public static final String MISSING_TYPE = "this host has no type";
 
     /**
-     * The responses to one survey.
+     * The voters' responses to the question of which group types they have.
      *
      * @param types the types of each voter that responded, by host ID
      */
@@ -127,8 +127,9 @@ public final class GroupTypeSurvey implements GroupCreationPlanner {
     }
 
     /**
-     * Returns whether a group's status shows that its host has the type. A host also lists existing groups whose type
-     * it lacks, but a group without a cluster ID is one that it declares.
+     * Returns whether a group's status proves that the reporting host has the group's type. Being listed is no proof,
+     * because a host also lists groups whose type it lacks. A group without a cluster ID is proof, because only a host
+     * that declares a group lists it before it exists.
      */
     private static boolean provesType(GroupStatus group) {
         return group.clusterId() == 0

@@ -191,8 +191,8 @@ public final class HostPlacementServices {
     }
 
     /**
-     * Removes a host that this leader has demoted for a joining host, once it has no replicas. A joiner of release
-     * a5da3a54 would not remove it.
+     * Removes a host that a joining host has replaced, once it has no replicas left. The leader does this because a
+     * joining host of release a5da3a54 would not do it itself.
      */
     void removeWhenReleased(long joiner, long replaced) {
         resources.worker.execute(succession(joiner, replaced)::watch);
@@ -226,7 +226,8 @@ public final class HostPlacementServices {
                 warnings.addAll(mover.warnings());
             }
             for (long learner : hosts.get().configuration().learners()) {
-                // Skip assigned groups: the mover reports those, since it knows whether they are merely being moved.
+                // Skip groups that run on only some hosts. The move coordinator reports those, because it knows whether
+                // their replicas are merely being moved.
                 List<GroupRow> groups = catalogue.state().groupsOn(learner).stream()
                         .filter(row -> row.assignment() == null)
                         .toList();

@@ -29,8 +29,8 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * Collects the profiles of all hosts. A survey does not wait for a host that has recently failed to respond. Used only
- * on the root group's worker, except for {@link #answer}.
+ * Collects the placement profiles of all hosts. It does not wait for a host that has recently failed to respond. Used
+ * only on the root group's worker, except for {@link #answer}.
  */
 public final class HostProfileCollector {
     private final long ownId;
@@ -83,7 +83,10 @@ public final class HostProfileCollector {
         timeout = Duration.ofNanos(Math.min(2 * timing.electionNanos(), timing.requestNanos() / 2));
     }
 
-    /** Responds to another host's survey with this host's profile. Release 4d560711 sends an empty request. */
+    /**
+     * Returns this host's placement profile in response to another host's request. The request is empty if it comes
+     * from release 4d560711.
+     */
     public HostProfile answer(ByteReader request) throws MalformedException {
         // Ignore this flag, with which release 9e2ff4b3 requests a garbage collection.
         var unused = request.hasMore() && request.bool("exact");
@@ -99,15 +102,16 @@ public final class HostProfileCollector {
         return own.get().with(Map.copyOf(zones), watch.failures());
     }
 
-    /** Surveys the hosts, and calls {@code next} on the worker. */
+    /** Collects the profiles of all hosts, and passes them to {@code next} on the worker. */
     void ask(Consumer<HostProfileSurvey> next) {
         ask(false, next);
     }
 
     /**
-     * Surveys the hosts, and calls {@code next} on the worker.
+     * Collects the profiles of all hosts, and passes them to {@code next} on the worker.
      *
-     * @param refine whether the hosts should take snapshots, so that later surveys get more exact sizes
+     * @param refine whether the hosts should take snapshots of their replicas, so that later profiles have more exact
+     *     size estimates
      */
     void ask(boolean refine, Consumer<HostProfileSurvey> next) {
         List<Long> members = List.copyOf(membership.get().table().members().keySet());

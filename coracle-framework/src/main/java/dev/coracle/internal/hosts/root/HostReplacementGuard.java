@@ -18,16 +18,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prevents a joining host from removing the former host at its address if a group would lose its majority. The old
- * volume may merely be unmounted, and a removed host can never return. Thread-safe.
+ * Prevents a joining host from replacing the former host at the same address if that would cost a group its majority.
+ * The former host's data may still exist, for example on a volume that was not mounted, but a removed host can never
+ * return. Thread-safe.
  */
 final class HostReplacementGuard {
 
     private static final int MAX_NAMED_GROUPS = 5;
 
     /**
-     * How long a refusal stays in the warnings, in request timeouts. A host that is still trying to join retries
-     * sooner.
+     * How long a refused join is reported as a warning, in request timeouts. A host that keeps trying to join retries
+     * within this time, so the warning then stays.
      */
     private static final int WARNING_TIMEOUTS = 2;
 

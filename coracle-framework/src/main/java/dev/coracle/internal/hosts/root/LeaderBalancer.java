@@ -63,7 +63,10 @@ public final class LeaderBalancer {
         others.forEach(id -> balancing.ask(context, id, deadlineNanos - timing.nanoTime()));
     }
 
-    /** Balances only the assigned groups that this host leads, as part of another host's request. */
+    /**
+     * Balances the leadership of the groups that this host leads, among those that run on only some hosts. Another host
+     * calls this method as part of balancing the whole cluster.
+     */
     public void balanceOwn(long deadlineNanos, Reply<Integer> reply) {
         List<HostedMembership> own = protocols.stream()
                 .filter(group -> group.row().assignment() != null && group.leads())

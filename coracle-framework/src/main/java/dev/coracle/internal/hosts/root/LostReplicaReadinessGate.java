@@ -21,12 +21,11 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Keeps a newly joined host unready until all groups have replaced their replicas on lost hosts, wherever the
- * replacements are placed. The wait is recorded in the data directory, so it survives a restart, and it affects no
- * other host.
+ * Keeps a newly joined host unready until all groups have replaced the replicas that they had on lost hosts, even if
+ * the replacements go to other hosts. The wait is recorded in the data directory, so that it continues after a restart.
  *
- * <p>A group that has no working leader although all its remaining hosts respond cannot make a copy, and is ignored
- * after a while. Runs on the root group's worker, except for {@link #unreadyReason}.
+ * <p>A group is ignored after a while if it has no working leader although all its remaining hosts respond, because
+ * such a group cannot replace a replica. Runs on the root group's worker, except for {@link #unreadyReason}.
  */
 public final class LostReplicaReadinessGate {
 
@@ -83,7 +82,7 @@ public final class LostReplicaReadinessGate {
         return replaced != 0 || !membership.get().table().removed().isEmpty();
     }
 
-    /** Polls the other hosts until the wait is over. */
+    /** Polls the other hosts until all groups have replaced their replicas on lost hosts. */
     public void watch() {
         if (directory.member().state() == ClusterFile.State.JOINING || awaitsVote()) {
             resources.worker.schedule(this::watch, resources.timing.tickNanos());
@@ -129,8 +128,8 @@ public final class LostReplicaReadinessGate {
 
     private static boolean isWhole(
             GroupRow row, Map<Long, ReplicaReport> reports, List<Long> remaining, int votingHosts) {
-        // The catalogue lists a lost replica until its group has removed it, and so has left any joint configuration
-        // with it.
+        // The catalogue lists a lost replica until its group has completely removed it. If none is listed, the group's
+        // configuration, even a joint one, no longer needs a lost host.
         boolean listsLostHost = !remaining.containsAll(row.hosts());
         List<List<Long>> views = reports.entrySet().stream()
                 .filter(each -> each.getValue().status().leader() != 0
@@ -139,7 +138,8 @@ public final class LostReplicaReadinessGate {
                 .toList();
         ReplicaAssignment assignment = row.assignment();
         if (assignment == null) {
-            // A group on every host keeps its lost voter until all hosts vote, and a host without its type never does.
+            // A group that runs on every host removes its lost voter only when all hosts vote, which never happens if a
+            // host lacks the group's type. So also accept a group that can already survive another failure.
             return !listsLostHost
                     || votingHosts < FEWEST_VOTERS_WITH_A_SPARE
                     || (!views.isEmpty()
@@ -166,7 +166,8 @@ public final class LostReplicaReadinessGate {
         GroupRow row =
                 awaited.stream().filter(each -> each.target() != 0).findFirst().orElse(awaited.get(0));
         String name = '"' + row.name() + '"';
-        // Keep this prefix: it tells `can-stop` to judge the groups individually.
+        // Keep this prefix. When the `can-stop` command sees it, it evaluates each group instead of treating the whole
+        // host as unready.
         String lack = Phrase.REPLICA.words() + name + ", or one on another host, must first replace a lost one"
                 + (awaited.size() > 1 ? ", as in " + (awaited.size() - 1) + " more groups" : "") + ": ";
         String otherwise = "`cluster groups` and `cluster placement` show what it waits for";

@@ -111,7 +111,7 @@ public final class MoveRequestHandler {
         }
     }
 
-    /** Surveys the hosts and calls {@code decide}, which refuses the request by throwing an exception. */
+    /** Collects the hosts' profiles and calls {@code decide}, which can refuse the request by throwing an exception. */
     private void plan(
             Supplier<CatalogueState> state, Reply<?> reply, BiConsumer<PlacementPlanner, HostProfileSurvey> decide) {
         long retryNanos = Math.min(2 * timing.electionNanos(), timing.requestNanos() / 4);
@@ -119,8 +119,9 @@ public final class MoveRequestHandler {
     }
 
     /**
-     * Surveys and decides, and retries for a while if a heap seems too small. A long log inflates a replica's estimated
-     * size until the hosts take snapshots.
+     * Collects the hosts' profiles and decides on the request, retrying for a while if a replica seems too large for a
+     * host's heap. A retry can succeed because the hosts take snapshots in the meantime, which lowers size estimates
+     * that long logs have inflated.
      */
     private void plan(
             Supplier<CatalogueState> state,

@@ -15,9 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Removes the host that a joining host has replaced, once no group has a replica there. The join only demotes it to a
- * learner, so that one group that cannot change its members does not block the others from getting their new voter.
- * Runs on the root group's worker, on both the joiner and the leader that added it.
+ * Removes the host that a joining host has replaced, once no group has a replica on it. The join itself only demotes
+ * the old host to a learner. This way, one group that cannot change its members does not keep the other groups from
+ * adding the new host. Runs on the root group's worker, both on the joining host and on the leader that added it.
  */
 final class ReplacedHostRemover {
     private final long host;

@@ -104,11 +104,11 @@ public final class ReplicaMoveCoordinator {
     }
 
     /**
-     * Handles a new catalogue state. Planning starts only if the cluster has assignments, replica counts, zones or
-     * deletions.
+     * Handles a new catalogue state. Periodic planning starts only once the cluster needs it, because it uses replica
+     * counts or zones, or has deleted groups.
      *
      * @param last the previous state, or null for the first one
-     * @param isUrgent false if groups were only created or deleted, which can wait for the next regular round
+     * @param isUrgent whether to plan immediately. This is false if groups were only created or deleted.
      */
     void onState(@Nullable CatalogueState last, CatalogueState state, boolean isUrgent) {
         CatalogueState before = Objects.requireNonNullElse(last, CatalogueState.EMPTY);

@@ -27,14 +27,15 @@ final class ReplicaMoveMonitor {
     private static final int PATIENCE_TIMEOUTS = 20;
 
     /**
-     * Extra time without progress per byte of the replica, at 10 MB/s. No data arrives while the leader takes a
-     * snapshot or the target verifies it.
+     * The additional time for which a move may show no progress, per byte of the replica's size. It corresponds to 10
+     * MB/s. The allowance is needed because no data arrives while the leader takes a snapshot or the target verifies
+     * it.
      */
     private static final int QUIET_NANOS_PER_BYTE = 100;
 
     /**
-     * The backoff before a failed move is retried, in election timeouts. Each further failure of the group adds as
-     * much, up to {@link #MAX_BARRED_TIMEOUTS}.
+     * The backoff before a failed move is retried, in election timeouts. It grows by this amount with each further
+     * failed move of the group, up to {@link #MAX_BARRED_TIMEOUTS}.
      */
     private static final int BARRED_TIMEOUTS = 40;
 
@@ -143,7 +144,8 @@ final class ReplicaMoveMonitor {
                     !state.paused() || answers.missesCopy(row, state.hosts()) || (arrival != null && arrival.givenUp());
             if (move.failure == null && failure != null && mayUndo) {
                 move.failure = failure;
-                // Bar the target only if it responds. The planner skips unreachable hosts anyway.
+                // Block further moves to the target only if it is reachable. The planner skips an unreachable host
+                // anyway, and may use it as soon as it is back.
                 if (answers.answers(row.target())) {
                     remember(row, failure, BARRED_TIMEOUTS * (1L + failuresOf(row)));
                 }

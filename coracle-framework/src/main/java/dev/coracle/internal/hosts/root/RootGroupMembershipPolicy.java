@@ -25,13 +25,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The membership rules for the leader of the root group. Its own majority check protects no other group, so a host may
- * leave only after every group has removed its replica there, after its own check.
+ * The membership rules for the leader of the root group. A host may be removed only after every hosted group has
+ * removed its replica from that host. This is required because the root group's check that a majority remains covers
+ * only the root group, so each hosted group must make its own check.
  */
 public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
     /**
-     * The time that a wait reserves for a last attempt, whose failure is final. Otherwise the caller would see a
-     * timeout instead of the reason.
+     * The time before a host removal's deadline at which waiting ends and one last attempt is made. If that attempt
+     * fails, the caller receives the reason instead of a timeout.
      */
     private static final long LAST_TRY_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 
