@@ -17,10 +17,12 @@ public enum Phrase {
     /** The complete warning that a disk is too full to accept new entries. */
     DISK_FULL("its disk is nearly full"),
 
-    /** Starts the unready reason of a member that knows no leader. */
+    /** Starts the message that a member is not ready because it knows no leader. */
     NO_LEADER("it knows no leader"),
 
-    /** Begins the warning of a host that is ready although the hosts have no leader. */
+    /**
+     * Starts the warning of a host whose Raft groups are serving requests although the cluster of hosts has no leader.
+     */
     GROUPS_SERVE_ALONE("it knows no leader of the hosts, but its groups serve"),
 
     /** Occurs in the warning of a learner that is waiting to be promoted to a voter. */
@@ -29,7 +31,7 @@ public enum Phrase {
     /** Starts a host's warning about one of its replicas. */
     REPLICA("its replica of "),
 
-    /** The placement problem reported for a host that has not responded to the planner. */
+    /** The problem reported for a host that has not responded to the replica placement planner. */
     HOST_SILENT("it does not answer"),
 
     /** Occurs in the error of a drain that timed out before all the host's replicas had moved. */
@@ -41,7 +43,10 @@ public enum Phrase {
     /** Occurs in the error with which a host rejects a request that is meant for a standalone member. */
     IS_HOST("this is a RaftHost"),
 
-    /** Precedes the cluster kind that the caller expected, in the error for a cluster of the wrong kind. */
+    /**
+     * Introduces the expected kind of cluster, in the error for a caller that has connected to the wrong kind of
+     * cluster.
+     */
     CALLER_EXPECTS("the caller expects "),
 
     /** Starts the description of a cluster of hosts, in the error for a cluster of the wrong kind. */

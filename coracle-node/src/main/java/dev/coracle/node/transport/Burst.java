@@ -13,12 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets a batch of requests or replies share one flush. A flush is whatever makes queued items move on, such as waking a
- * thread or writing to a socket. Normally it follows each item. While a thread handles a batch inside {@link #run}, its
- * flushes are deferred until the batch ends. An instance of this class stands for one such batch.
+ * Combines the flushes of a batch of requests or replies into one. A flush is an expensive action that delivers queued
+ * items, such as waking a thread or writing to a socket. While a thread handles a batch inside {@link #run}, its
+ * flushes are deferred until the batch ends. Each instance represents one batch.
  *
- * <p>Application code runs between the items, and may be slow or block. A timer therefore runs any flush that has
- * waited for one to two milliseconds. All nodes in a process share the timer, whose thread ends when it is idle.
+ * <p>A batch may run application code that is slow or blocks. A timer therefore runs any flush that has been deferred
+ * for one to two milliseconds. All nodes in a process share this timer.
  */
 public final class Burst {
     /**
@@ -55,14 +55,17 @@ public final class Burst {
      */
     private static final Set<Burst> WAITING = ConcurrentHashMap.newKeySet();
 
-    /** A marker for the current batch inside {@link #runUnbatched}, which disables deferring. */
+    /**
+     * A sentinel that is set as the thread's current batch inside {@link #runUnbatched}, so that no flush is deferred.
+     */
     private static final Burst NEVER = new Burst(false);
 
     private static final ScheduledThreadPoolExecutor TIMER = newTimer();
 
     /**
-     * Whether the timer is scheduled to run. To ensure that no deferred flush is overlooked, a thread first adds to
-     * {@link #WAITING} and then reads this flag. The timer first clears the flag and then checks that set.
+     * Whether the timer that runs overdue flushes is scheduled. A deferring thread adds its batch to {@link #WAITING}
+     * before it reads this flag, and the timer clears this flag before it checks that set. This order ensures that no
+     * deferred flush is missed.
      */
     private static final AtomicBoolean TICKING = new AtomicBoolean();
 
@@ -72,24 +75,27 @@ public final class Burst {
      */
     private static volatile boolean busy;
 
-    // The deferred flushes of this batch that have not run yet. Guarded by this object's monitor. A watched batch is in
-    // the WAITING set if and only if it has such flushes.
+    // The deferred flushes of this batch that have not run yet. Guarded by this object's monitor. If the timer monitors
+    // this batch, the batch is in WAITING exactly while this set is not empty.
     private final Set<Flush> deferred = new LinkedHashSet<>();
 
     /** The number of timer ticks since the oldest waiting flush was deferred. */
     private int ticks;
 
     /**
-     * The most recently deferred flush, or null once it has been taken to run. Most items defer the same flush again,
-     * and can then skip the lock. That is safe because an item is queued with a lock or an atomic update before this
-     * field is read, so a later flush sees the item.
+     * The most recently deferred flush, or null once it has started to run. Deferring the same flush again is the
+     * common case, and can then skip the lock. That is safe because the caller has published its item before it reads
+     * this field, so the pending flush will deliver that item too.
      */
     private volatile @Nullable Flush latest;
 
-    /** Whether the work is done, and the deferred flushes are being run. Confined to the batch's thread. */
+    /**
+     * Whether the batch has handled all its items, and is now running its deferred flushes. Accessed only by the
+     * batch's thread.
+     */
     private boolean ending;
 
-    /** Whether the timer watches this batch. Only then is it ever in {@link #WAITING}. */
+    /** Whether the shared timer runs this batch's deferred flushes if they wait too long. */
     private final boolean watched;
 
     private final int hash = Thread.currentThread().hashCode();
@@ -125,8 +131,8 @@ public final class Burst {
     }
 
     /**
-     * Runs a batch like {@link #run}, but without the timer, which saves its wake-ups. Use this only for short work
-     * that runs no application code.
+     * Runs a batch like {@link #run}, but without the timer that runs overdue flushes, which saves that timer's
+     * wake-ups. Use this only for short work that runs no application code.
      */
     public static void runUnwatched(int items, Runnable work) {
         run(items, work, false);
@@ -176,8 +182,8 @@ public final class Burst {
     }
 
     /**
-     * Defers a flush like {@link #defer}, but also while the deferred flushes are already running. Those flushes can
-     * then share one further flush, which runs after them.
+     * Defers a flush like {@link #defer}, but also works while the batch is already running its deferred flushes. The
+     * new flush then runs after the remaining ones, so that it runs only once even if several of them request it.
      */
     public static boolean deferBehindOthers(Flush flush) {
         Burst burst = CURRENT.get();
@@ -229,7 +235,7 @@ public final class Burst {
         return next;
     }
 
-    /** Runs and removes all deferred flushes, also if one throws. */
+    /** Runs and removes all deferred flushes, even if one of them throws an exception. */
     private void drain(Consumer<Flush> how) {
         for (Flush next = take(); next != null; next = take()) {
             try {

@@ -5,39 +5,45 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A memory budget that the groups on a host share for one purpose. Each group draws on it through a {@link Share}. This
- * class is thread-safe.
+ * A memory limit that the Raft groups in one process share for one purpose, such as caching. Each group acquires memory
+ * through its own {@link Share}. This class is thread-safe.
  *
- * <p>A share may grow to a quarter of what the other shares leave free. Groups that hang or are overloaded therefore
- * leave capacity for the others, and equally busy groups get equal amounts.
+ * <p>A group may use up to a quarter of the memory that the other groups leave free. A hung or overloaded group
+ * therefore cannot starve the others.
  *
- * <p>Two exceptions guarantee progress: a share may always hold a few small items, and an empty share may take one item
- * of any size unless the budget is exhausted. For the second exception, memory held by hanging groups is ignored up to
- * a limit, because it may never be released.
+ * <p>Two exceptions guarantee progress. A group may always use a few kilobytes. And a group that holds nothing may
+ * acquire one item of any size, unless the whole budget is used up. That last check ignores a limited amount of memory
+ * held by hung groups, because they may never release it.
  */
 public final class ByteBudget {
-    /** What each share may hold even if the budget is used up. */
+    /** The number of bytes that each Raft group may always use, even if the budget is exhausted. */
     private static final int GUARANTEED_BYTES = 8 << 10;
 
     /**
-     * The minimum size of a budget, as a multiple of its largest item. Eight shares that take all they can and never
-     * release it then hold at most 15 such items.
+     * The minimum size of a budget, as a multiple of the size of its largest item. This leaves room for one more item
+     * even if eight Raft groups each take as much as they can and never release it.
      */
     private static final int MIN_ITEMS = 16;
 
-    /** Hanging groups may hold this multiple of the budget's size before they block the other groups. */
+    /**
+     * The maximum amount of memory held by hung Raft groups that is ignored when other groups acquire memory, as a
+     * multiple of the budget's size.
+     */
     private static final int MAX_HANGING_SIZES = 3;
 
     // Guarded by this.
     private long size;
 
-    /** The sum of what the shares hold. */
+    /** The total number of bytes that all shares have acquired. */
     private long used;
 
-    /** The part of {@link #used} that belongs to hanging owners. */
+    /** The part of {@link #used} that is held by Raft groups that are hung and cannot release it. */
     private long hanging;
 
-    /** The shares that wait for room, oldest first. Each held nothing when it was refused. */
+    /**
+     * The shares that are waiting for free memory, oldest first. Only a share that holds no memory is queued here,
+     * because any other share retries when it releases some.
+     */
     private final ArrayDeque<Share> waiting = new ArrayDeque<>();
 
     /** Creates a budget of {@code size} bytes, of which nothing is used. */
@@ -45,15 +51,19 @@ public final class ByteBudget {
         this.size = size;
     }
 
-    /** Opens a share for an owner that never waits for capacity, and so needs no wake-up callback. */
+    /**
+     * Creates a share of this budget for a Raft group that never waits for memory, and so needs no wake-up callback.
+     */
     public Share open(long largestItemBytes) {
         return open(largestItemBytes, () -> {});
     }
 
     /**
-     * Opens a share, and enlarges the budget if it is too small for such items.
+     * Creates a share of this budget for one Raft group. The budget is enlarged if it cannot hold 16 items of size
+     * {@code largestItemBytes}.
      *
-     * @param wake tells the owner to call {@link Share#takeOrWait} again; any thread may run it, and it must not block
+     * @param wake called when memory becomes available, so that the group retries {@link Share#takeOrWait}; it may be
+     *     called on any thread, and must not block
      */
     public Share open(long largestItemBytes, Runnable wake) {
         synchronized (this) {
@@ -200,7 +210,10 @@ public final class ByteBudget {
         // Guarded by the budget.
         private long held;
 
-        /** The part of {@link #held} that was set aside while the owner waited, and that it has not taken yet. */
+        /**
+         * The bytes that the budget has set aside for this share after it had to wait, and that its owner has not
+         * acquired yet. They are included in {@link #held}.
+         */
         private long reserved;
 
         /**
@@ -217,7 +230,10 @@ public final class ByteBudget {
             this.wake = wake;
         }
 
-        /** Tells whether this share can refuse anything. If not, its owner need not measure what it holds. */
+        /**
+         * Checks whether this share belongs to a limited budget. If not, its owner can skip computing the sizes of its
+         * items.
+         */
         public boolean isLimited() {
             return budget != null;
         }
@@ -265,8 +281,9 @@ public final class ByteBudget {
         }
 
         /**
-         * Releases capacity that was reserved for a woken owner, but that the owner no longer needs. An owner that uses
-         * {@link #takeOrWait} must call this.
+         * Releases memory that the budget set aside after a failed {@link #takeOrWait}, but that the owner has not
+         * acquired. Every owner that uses {@code takeOrWait} must call this, or the memory would stay unavailable to
+         * other shares.
          */
         public void releaseReserved() {
             if (budget != null) {

@@ -21,21 +21,21 @@ public final class ConnectionLimit implements AutoCloseable {
     private static final AtomicInteger OPEN_PORTS = new AtomicInteger();
 
     /**
-     * A port has room for at least this many connections of cluster members. Members may use a sixth of the port's
-     * limit if that is more.
+     * The minimum number of cluster member connections that a port admits. The actual maximum is the larger of this
+     * number and a sixth of the port's connection limit.
      */
     private static final int MIN_MEMBERS = 32;
 
     /**
-     * A port that is below {@code maxConnections} evicts only if at least this many of its connections are not
-     * admitted. This gives new connections time to identify themselves.
+     * The minimum number of unidentified or refused connections that a port must have before it evicts one of them for
+     * lack of file descriptors. This gives new connections time to identify themselves.
      */
     private static final int MIN_CANDIDATES = 8;
 
     /**
-     * A port that has reached {@code maxConnections} evicts only if at least this many of its connections are not
-     * admitted. Otherwise it rejects the new connection. With fewer to choose from, eviction would close recent
-     * connections before they could identify themselves.
+     * The minimum number of unidentified or refused connections that a port at {@code maxConnections} must have before
+     * it evicts one of them. With fewer, the port rejects the new connection instead, because eviction would close
+     * recent connections before they could identify themselves.
      */
     private static final int MIN_TO_EVICT = 3;
 
@@ -83,8 +83,8 @@ public final class ConnectionLimit implements AutoCloseable {
     /**
      * Registers a new connection, and evicts another one if necessary.
      *
-     * @param evict closes the new connection, without blocking, if it is evicted later
-     * @return the connection's slot, or null if the connection must be closed at once
+     * @param evict a non-blocking action that closes the new connection if it is evicted later
+     * @return a handle for the connection, or null if the connection must be closed immediately
      */
     public @Nullable Place accept(Runnable evict) {
         Place place = new Place(evict);
@@ -118,9 +118,8 @@ public final class ConnectionLimit implements AutoCloseable {
      */
     private void measure() {
         if (--usesUntilMeasurement < 0) {
-            // Take the free descriptors and those that this port holds. Split them into one share for each port, plus
-            // one share that stays free. A share shrinks as the other ports fill up. The limits settle where all ports
-            // together hold as many descriptors as remain free.
+            // Divide the free descriptors, plus those that this port holds, into one equal share per port and one spare
+            // share. Under full load, all ports together then end up with about half of the available descriptors.
             long share = ((long) freeFiles.getAsInt() + held()) / (openPorts.get() + 1);
             limit = (int) Math.min(maxConnections, share);
             usesUntilMeasurement = limit / 16;
@@ -198,7 +197,7 @@ public final class ConnectionLimit implements AutoCloseable {
             }
         }
 
-        /** Frees the slot after the connection has closed. */
+        /** Removes this connection from the port's count. Call this after the connection has closed. */
         public void release() {
             synchronized (ConnectionLimit.this) {
                 moveTo(null);

@@ -14,8 +14,8 @@ public final class DaemonThreads {
     private DaemonThreads() {}
 
     /**
-     * Returns a factory of daemon threads whose names are {@code name} followed by a number. They have the caller's context class
-     * loader, whichever thread makes a pool grow.
+     * Returns a factory of daemon threads whose names are {@code name} followed by a number. Each new thread gets the
+     * context class loader of the thread that called this method, not that of the thread that happens to create it.
      */
     public static ThreadFactory named(String name) {
         ClassLoader loader = Thread.currentThread().getContextClassLoader();
@@ -29,9 +29,9 @@ public final class DaemonThreads {
     }
 
     /**
-     * Returns a factory of daemon threads that are shared by all users of this library, and may outlive the caller that
-     * starts them. The threads inherit nothing that would keep the caller's class loader alive. They must end when
-     * idle, or they would keep this library's class loader alive.
+     * Returns a factory of daemon threads for process-wide use, which may outlive the application that starts them. The
+     * threads inherit nothing from their creator, so they do not keep its class loader alive. The caller must ensure
+     * that they exit when idle, or they would keep this library's class loader alive.
      */
     public static ThreadFactory shared(String name) {
         AtomicInteger number = new AtomicInteger();

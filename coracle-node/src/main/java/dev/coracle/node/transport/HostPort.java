@@ -88,8 +88,8 @@ public record HostPort(String host, int port) {
     }
 
     /**
-     * Tells whether {@link URI} accepts the host name, and therefore gRPC and the JDK's TLS do too. A name with an
-     * underscore is not accepted.
+     * Checks whether the host is valid for {@link URI}, which gRPC and the JDK's TLS implementation both require. For
+     * example, a host name with an underscore is not valid.
      */
     public boolean hasStandardHost() {
         try {

@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApplierQueue {
     /**
-     * The maximum number of work items handed to the applier at once. Further items wait in a backlog, which cannot
-     * grow without bound because the node limits its unapplied entries and unfinished requests.
+     * The maximum number of tasks that may be outstanding on the state machine's thread. Further tasks wait in a
+     * backlog. The backlog needs no limit of its own, because the node limits its unapplied entries and unfinished
+     * requests.
      */
     static final int CAPACITY = 1024;
 
@@ -42,8 +43,8 @@ public final class ApplierQueue {
     private int sweepSize = CAPACITY;
 
     /**
-     * The number of tasks that were handed to the state machine's thread and have not come back. It is at most
-     * {@link #CAPACITY}, which bounds the queues to and from that thread.
+     * The number of tasks that were submitted to the state machine's thread and whose results have not been collected.
+     * It is at most {@link #CAPACITY}, which bounds the queues to and from that thread.
      */
     private int outstanding;
 
@@ -139,7 +140,9 @@ public final class ApplierQueue {
         }
     }
 
-    /** Drops the tasks that were not handed over, because the node has stopped. */
+    /**
+     * Discards the tasks that have not been submitted to the state machine's thread. Called when the node has stopped.
+     */
     public void clear() {
         backlog.clear();
     }

@@ -9,9 +9,9 @@ import java.util.ArrayDeque;
  */
 public final class UnappliedAge {
     /**
-     * Trades the accuracy of the measured age against memory. The age is estimated from timed samples of the commit
-     * index. A new sample is taken only if the previous one is older than the current age divided by this number. So
-     * even a very long wait needs few samples.
+     * Controls how often the commit index is sampled to estimate the age of the oldest unapplied entry. The interval
+     * between samples is at least the current age divided by this number. The interval thus grows with the age, so that
+     * even a very long wait needs little memory.
      */
     private static final int PRECISION = 64;
 

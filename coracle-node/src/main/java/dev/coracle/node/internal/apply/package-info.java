@@ -1,5 +1,5 @@
 /**
- * Running the state machine.
+ * Applies committed entries to the state machine, and serves reads from it.
  *
  * <p>This package is internal and may change in any release. It may depend on the public value types and interfaces,
  * and on the internal packages that {@code ARCHITECTURE.md} lists before it.

@@ -12,8 +12,8 @@ public abstract class ApplicationAgent extends NodeAgent {
     }
 
     /**
-     * Forbids this worker any further work. The worker changes the node's files only while it holds this object's
-     * monitor, so this call waits for a change in progress.
+     * Marks this worker as abandoned, so that it does no further work. If the worker is currently modifying the node's
+     * files, this call waits until it has finished, because both synchronize on this object.
      */
     public final synchronized void abandon() {
         abandoned = true;
@@ -24,8 +24,8 @@ public abstract class ApplicationAgent extends NodeAgent {
     }
 
     /**
-     * Throws if the node was closed without waiting for this worker. The files and the state machine may belong to
-     * another node by now.
+     * Throws an exception if the node was closed without waiting for this worker. The worker must not continue in that
+     * case, because a new node may already be using the same files and state machine.
      */
     protected final void requireNotAbandoned() {
         if (abandoned) {

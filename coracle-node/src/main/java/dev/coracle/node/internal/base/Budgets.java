@@ -3,15 +3,16 @@ package dev.coracle.node.internal.base;
 import dev.coracle.node.transport.ByteBudget;
 
 /**
- * The memory that the nodes of one host share. An entry is counted by each stage that holds it, so the budgets overlap.
+ * The memory budgets that all Raft nodes in one process share, one for each processing stage. An entry that is in
+ * several stages at once counts against each of their budgets.
  *
- * @param requests unfinished requests
- * @param incoming messages that wait for an event loop, and received entries that wait for the disk
- * @param proposed the leaders' own entries that wait for the disk
- * @param uncommitted the leaders' own entries that wait for a majority
- * @param cache the newest entries of the logs
- * @param applying committed entries that are read or queued for the state machines
- * @param catchUp entries that are read from disk for followers, until these acknowledge them
+ * @param requests the budget for unfinished requests
+ * @param incoming the budget for queued incoming messages, and for received entries that are not yet written to disk
+ * @param proposed the budget for leaders' proposed entries that are not yet written to disk
+ * @param uncommitted the budget for leaders' proposed entries that are not yet committed
+ * @param cache the budget for the in-memory caches of recent log entries
+ * @param applying the budget for committed entries that are waiting to be applied
+ * @param catchUp the budget for entries that were read from disk for lagging followers and are not yet acknowledged
  */
 public record Budgets(
         ByteBudget requests,

@@ -5,8 +5,9 @@ import dev.coracle.raft.RaftObserver;
 import dev.coracle.raft.RoleName;
 
 /**
- * Forwards the Raft core's events to an observer, except {@code onLeader}. The event loop reports a new leader itself
- * after it has updated {@code RaftNode.view()}, so that the observer never finds an older leader in that view.
+ * Forwards all of the Raft core's events to an observer, except {@code onLeader}. The event loop reports leader changes
+ * itself, after it has updated {@code RaftNode.view()}. An observer that reads that view therefore always sees the new
+ * leader.
  */
 public record CoreEventForwarder(RaftObserver observer) implements RaftObserver {
     @Override

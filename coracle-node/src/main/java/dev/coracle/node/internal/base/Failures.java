@@ -3,7 +3,7 @@ package dev.coracle.node.internal.base;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 
-/** Creates the failures with which requests end. */
+/** Factory methods for the {@link Failure} objects that describe failed requests. */
 public final class Failures {
     private Failures() {}
 

@@ -33,7 +33,12 @@ public final class Lifecycle {
         this(id, "");
     }
 
-    /** @param groupName empty unless the process runs many groups */
+    /**
+     * Creates the lifecycle of a running node.
+     *
+     * @param groupName the name of the node's Raft group for log messages, or an empty string if the process runs only
+     *     one group
+     */
     public Lifecycle(long id, String groupName) {
         name = (groupName.isEmpty() ? "" : "group \"" + groupName + "\": ") + "node " + Long.toUnsignedString(id);
     }
@@ -60,9 +65,9 @@ public final class Lifecycle {
     }
 
     /**
-     * Stops the node because of a failure. Only the first failure is kept, since later ones follow from it. The node
-     * stops even if logging or the listener throws {@link OutOfMemoryError}; {@link #notifyListener} then notifies the
-     * listener later.
+     * Stops the node because of a failure, and notifies the failure listener. Only the first failure is recorded,
+     * because later failures are usually its consequences. If the notification runs out of memory, the node still
+     * stops, and {@link #notifyListener} retries the notification later.
      */
     public void fail(Throwable cause) {
         boolean alreadyClosed = stopped && failure.get() == null;
@@ -73,7 +78,7 @@ public final class Lifecycle {
                 stoppedFailure = Failures.of(Failure.Kind.STOPPED, stoppedFailure.text() + ": " + text);
             }
         } catch (RuntimeException | Error e) {
-            // Describing the cause failed, for example because the heap is full. Requests then fail with the plain text
+            // The failure's message could not be built, for example because the heap is full. Keep the default message,
             // "the node has stopped".
         }
         stopped = true;

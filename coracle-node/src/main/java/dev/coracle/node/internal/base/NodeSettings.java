@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeSettings implements Cloneable {
     /**
-     * A fixed size that is added to the size of each request, so that a limit on bytes also limits the number of
-     * requests.
+     * A fixed overhead that is added to the size of each request. It ensures that a limit on the total size of requests
+     * also limits their number.
      */
     public static final int REQUEST_OVERHEAD_BYTES = 128;
 
@@ -67,8 +67,8 @@ public final class NodeSettings implements Cloneable {
     public @Nullable Budgets budgets;
 
     /**
-     * The offset of each tick from a multiple of the tick length, as a fraction of a tick. If null, ticks are counted
-     * from the node's start.
+     * The phase of the node's ticks, as a fraction of the tick length. Each tick occurs this long after a multiple of
+     * the tick length on the clock. If null, ticks are counted from the node's start.
      */
     public @Nullable Double tickPhase;
 
@@ -89,7 +89,10 @@ public final class NodeSettings implements Cloneable {
 
     public HeartbeatNotes heartbeatNotes = HeartbeatNotes.NONE;
 
-    /** Returns the maximum number of bytes that one request or entry counts against a limit. */
+    /**
+     * Returns the size of the largest allowed proposal, including the fixed overhead that memory limits add to each
+     * request.
+     */
     public long largestEntryBytes() {
         return (long) maxProposalBytes + REQUEST_OVERHEAD_BYTES;
     }

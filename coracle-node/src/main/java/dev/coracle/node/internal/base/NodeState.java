@@ -132,8 +132,8 @@ public final class NodeState {
     }
 
     /**
-     * Publishes an applied index in the view before the event loop has learned of it. Called by the applier. The
-     * corresponding commit index must already be published.
+     * Publishes a new applied index to readers of {@link #view}, without waiting for the event loop. The apply thread
+     * calls this. The published commit index must already be at least {@code index}.
      */
     public synchronized void publishApplied(long index) {
         NodeView shown = view;

@@ -5,7 +5,10 @@ import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 import org.jctools.queues.atomic.MpscGrowableAtomicArrayQueue;
 import org.jctools.queues.atomic.SpscUnboundedAtomicArrayQueue;
 
-/** Creates queues that start small, since a process may hold thousands of idle nodes. Each has one consumer. */
+/**
+ * Creates single-consumer queues that start small and grow on demand. That saves memory in a process with thousands of
+ * idle nodes.
+ */
 public final class Queues {
     private static final int INITIAL_CAPACITY = 32;
 

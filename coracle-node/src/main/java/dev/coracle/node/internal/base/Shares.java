@@ -3,7 +3,10 @@ package dev.coracle.node.internal.base;
 import dev.coracle.node.transport.ByteBudget;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** One node's shares of the {@link Budgets}. They are unlimited if the node shares nothing. Thread-safe. */
+/**
+ * One node's shares of the memory {@link Budgets} that all nodes in the process draw on. For a standalone node, every
+ * share is unlimited. This class is thread-safe.
+ */
 public final class Shares {
     public final ByteBudget.Share requests;
     public final ByteBudget.Share incoming;
@@ -16,8 +19,8 @@ public final class Shares {
     private final AtomicBoolean woken = new AtomicBoolean();
 
     /**
-     * Opens this node's share of each budget. {@code wakeLoop} runs when capacity has been reserved for a share that
-     * was waiting for it.
+     * Creates this node's share of each process-wide memory budget. {@code wakeLoop} is called when memory that the
+     * node was waiting for becomes available.
      */
     public Shares(NodeSettings settings, Runnable wakeLoop) {
         Budgets budgets = settings.budgets;
@@ -29,9 +32,9 @@ public final class Shares {
             woken.set(true);
             wakeLoop.run();
         };
-        // A state machine that hangs keeps its requests and committed entries, and a group without a majority keeps
-        // its uncommitted ones. So those budgets need room for many large items. The disk, the followers or a timeout
-        // always empty the other budgets.
+        // Make the first three budgets large enough for many entries of the maximum size. A group can hold that memory
+        // indefinitely, if its state machine hangs or it has lost its quorum. Memory in the other budgets is always
+        // released eventually.
         uncommitted = budgets.uncommitted().open(settings.largestEntryBytes());
         requests = budgets.requests().open(settings.largestEntryBytes());
         applying = budgets.applying().open(settings.largestEntryBytes(), wake);
@@ -41,24 +44,26 @@ public final class Shares {
         catchUp = budgets.catchUp().open(0, wake);
     }
 
-    /** Tells whether the node shares its memory with others. */
+    /** Checks whether this node's memory is limited by budgets that it shares with other nodes. */
     public boolean areLimited() {
         return cache.isLimited();
     }
 
-    /** Checks whether capacity has been reserved for any share since the last call. */
+    /** Checks whether memory that this node was waiting for has become available since the last call. */
     public boolean takeWoken() {
         return woken.get() && woken.getAndSet(false);
     }
 
-    /** Releases the reserved capacity that the node did not use. */
+    /**
+     * Returns memory to the shared budgets that was set aside for this node while it waited, but that it did not use.
+     */
     public void releaseReserved() {
         proposed.releaseReserved();
         applying.releaseReserved();
         catchUp.releaseReserved();
     }
 
-    /** Permanently releases all capacity that the node holds. */
+    /** Returns all of this node's memory to the shared budgets. Called when the node stops. */
     public void close() {
         requests.close();
         incoming.close();

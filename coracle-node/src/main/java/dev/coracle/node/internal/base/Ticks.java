@@ -5,16 +5,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Converts elapsed time into ticks, the time unit of the Raft core. Used only by the node's event loop.
  *
- * <p>When the process resumes after a pause, the missed ticks become due at once. At most one election timeout of them
- * is counted, because any longer pause has the same effect.
+ * <p>When the process resumes after a pause, it catches up on the missed ticks. It catches up on at most one election
+ * timeout, because that is enough to trigger every Raft timer.
  */
 public final class Ticks {
     private final long tickNanos;
     private final @Nullable Double phase;
 
     /**
-     * The number of ticks that a leader processes together. With two, a heartbeat may be one tick late, so the election
-     * timeout must allow for that.
+     * The number of ticks that a leader on a shared thread processes per wake-up. A value of 2 can delay a heartbeat by
+     * one tick, so it is used only if the election timeout is long enough to tolerate that.
      */
     private final int leaderStride;
 
@@ -53,8 +53,9 @@ public final class Ticks {
     public int takeDue(long nowNanos) {
         if (!started) {
             started = true;
-            // Start counting at the next aligned tick time. Starting at the previous one would shorten the first tick,
-            // and with it the period in which a restarted node must not vote.
+            // With a configured tick phase, start counting at the next aligned time rather than the previous one.
+            // Otherwise the first tick would be too short, and a restarted node could vote before the leader's lease
+            // has expired.
             upToNanos = phase == null
                     ? nowNanos
                     : nowNanos + Math.floorMod((long) (phase * tickNanos) - nowNanos, tickNanos);
@@ -67,7 +68,10 @@ public final class Ticks {
         return (int) Math.min(due, maxDue);
     }
 
-    /** Checks whether ticks are aligned to fixed times, at which the event loop must schedule its own wake-ups. */
+    /**
+     * Checks whether ticks are aligned to fixed points in time by the {@code tickPhase} setting. If so, the event loop
+     * schedules its own wake-up for each tick.
+     */
     public boolean havePhase() {
         return phase != null;
     }
@@ -78,25 +82,27 @@ public final class Ticks {
     }
 
     /**
-     * Lets a leader on a shared thread sleep until its next heartbeat. All leaders with the same tick offset wake at
-     * the same ticks, so their heartbeats share a network frame.
+     * Lets a leader's event loop sleep until its next heartbeat is due. Leaders in one process that have the same tick
+     * phase wake up at the same time, so that their heartbeats can be sent in one network frame.
      */
     public void restAsLeader() {
         setStride(leaderStride - Math.floorMod(Math.floorDiv(upToNanos, tickNanos), leaderStride));
     }
 
     /**
-     * Lets a non-leader sleep until a heartbeat is overdue, so that an idle follower wakes only for messages. The event
-     * loop processes ticks before messages, so the delayed ticks have the same effect as punctual ones.
+     * Lets a non-leader's event loop sleep until the leader's next heartbeat is overdue, so that an idle follower
+     * normally wakes only for messages. Delaying the ticks does not change their effect, because the event loop
+     * processes due ticks before messages.
      */
     public void restAsFollower(long leaderHeardAtTick) {
         setStride((int) Math.max(1, leaderHeardAtTick + leaderStride + 1 - count));
     }
 
     /**
-     * Sets how many ticks may become due between iterations of the event loop. Further missed ticks are skipped, so
-     * Raft's time slows down on an overloaded host. Otherwise late leaders would send extra heartbeats and late
-     * followers would campaign, adding to the load. Slow ticks are safe, because leader leases expire by the clock.
+     * Sets the maximum number of ticks that one iteration of the event loop processes. If the loop runs later than
+     * that, the extra ticks are dropped, which slows Raft's clock in an overloaded process. That avoids extra
+     * heartbeats and elections, which would add to the load. It is safe because leader leases are measured in real
+     * time, not in ticks.
      */
     private void setStride(int ticks) {
         stride = ticks;

@@ -13,9 +13,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects a leader that cannot commit although it still has a quorum for heartbeats. This happens if some voters are
- * unreachable, and others answer heartbeats but store no entries. Check-quorum does not depose such a leader, although
- * another node might reach a working majority. Used only by the node's event loop.
+ * Detects a leader that cannot commit entries although a quorum still responds to its heartbeats. This happens if some
+ * voters are unreachable, and others respond but cannot store entries. Raft's quorum check does not make such a leader
+ * step down, although another node might be able to reach a working majority. Used only by the node's event loop.
  */
 public final class CommitStallDetector {
     private final long id;
@@ -40,8 +40,8 @@ public final class CommitStallDetector {
     private long storedSum;
 
     /**
-     * The voters that are known to be reachable during a stall, because they have answered this leader. Only answers
-     * after the first two election timeouts of the stall count. Until then, the set is emptied in every tick.
+     * The voters that have responded to this leader while commits are stalled, and so are known to be reachable.
+     * Responses during the first two election timeouts of the stall are not counted.
      */
     private final Set<Long> activeVoters = new TreeSet<>();
 
@@ -116,8 +116,9 @@ public final class CommitStallDetector {
             waitedTicks = electionTicks;
         }
         if (!missesVoter) {
-            // Every voter has answered, so the leader does not count as stuck. A voter may still fall silent later. To
-            // notice that, forget the answers so far: tick() empties activeVoters when waitedTicks is this low.
+            // All voters are reachable, so do not report a stall. Rewind the wait to two election timeouts, which makes
+            // tick() clear activeVoters. The voters must then respond again, so that one that becomes unreachable later
+            // is noticed.
             waitedTicks = Math.min(waitedTicks, 2 * electionTicks);
         }
         stuck = waitedTicks > Health.HANG_TIMEOUTS * electionTicks;
@@ -128,7 +129,10 @@ public final class CommitStallDetector {
         return stuck;
     }
 
-    /** Returns why this leader should offer leadership to another voter, or null if it need not. */
+    /**
+     * Returns a description of the commit stall if this leader should transfer leadership because of it, and null
+     * otherwise.
+     */
     @Nullable
     public String fault() {
         return stuck && hasSuccessor ? "too few of the voters that it reaches store its entries" : null;

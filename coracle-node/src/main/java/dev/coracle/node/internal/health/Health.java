@@ -16,17 +16,17 @@ import org.slf4j.LoggerFactory;
  * Tracks whether this node's disk and state machine are healthy enough for the node to lead. Used only by the node's
  * event loop.
  *
- * <p>Durations are counted in ticks, so that a pause of the whole process is not mistaken for a fault. After a pause,
- * the node makes up for at most one election timeout of missed ticks.
+ * <p>Durations are counted in ticks rather than in real time, so that a pause of the whole process is not mistaken for
+ * a fault.
  *
- * <p>Invariant: a fault that all members share, such as a command that is slow everywhere, causes no election. To
- * ensure this, a follower with a fault refuses leadership before a leader with the same fault would try to hand over.
- * The follower also keeps refusing for longer than the leader keeps trying.
+ * <p>A fault that affects all members, such as a command that is slow everywhere, must not cause an election. An
+ * unhealthy follower therefore starts refusing leadership transfers before an equally unhealthy leader would attempt
+ * one, and keeps refusing until that leader has stopped trying.
  */
 public final class Health {
     /**
-     * The state machine counts as hung after this many election timeouts without progress, and a leader then tries to
-     * hand over. After half that time, the node already refuses to take over leadership.
+     * The number of election timeouts without progress after which the state machine counts as hung. A leader then
+     * tries to transfer its leadership. A follower refuses to become leader after only half this time.
      */
     static final int HANG_TIMEOUTS = 3;
 

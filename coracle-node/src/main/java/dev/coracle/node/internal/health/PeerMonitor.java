@@ -10,8 +10,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Tracks which members answer this leader and store its entries, for monitoring only. Silence is counted in ticks, so a
- * leader that was paused does not blame its peers. Used only by the node's event loop.
+ * Tracks which members respond to this leader and store its entries. The results are used only for monitoring. Time
+ * without a response is counted in ticks, so that a pause of the leader's own process does not make its peers look
+ * unresponsive. Used only by the node's event loop.
  */
 public final class PeerMonitor {
     private static final int SILENCE_TIMEOUTS = 2;
@@ -23,8 +24,8 @@ public final class PeerMonitor {
         long storedIndex;
 
         /**
-         * A recent commit index, which this leader waits for the peer to reach. The length of that wait shows whether
-         * the peer keeps up. Once the peer has reached it, the current commit index takes its place.
+         * A recent commit index that the peer has yet to store. The leader times how long the peer takes to reach this
+         * index, to detect a lagging peer. When the peer reaches it, the field is set to the current commit index.
          */
         long awaitedIndex;
 
@@ -32,14 +33,14 @@ public final class PeerMonitor {
         long awaitedTicks;
 
         /**
-         * Whether the peer took too long to store the previous {@code awaitedIndex}. If so, it counts as failed until
-         * it reaches an awaited index in time.
+         * Whether the peer took too long to store the entries up to the previous {@code awaitedIndex}. A late peer
+         * counts as failed in {@code toleratedFailures} until it reaches a later {@code awaitedIndex} in time.
          */
         boolean late;
 
         /**
-         * The round-trip time to the peer is measured on one append at a time, sent at {@code sentNanos}. This is the
-         * index of that append's last entry, or 0 if no measurement is running.
+         * The last index of the append whose round-trip time is being measured, or 0 if no measurement is running.
+         * {@code sentNanos} is the time at which that append was sent.
          */
         long timedIndex;
 

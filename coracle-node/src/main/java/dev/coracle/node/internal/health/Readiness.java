@@ -23,10 +23,11 @@ public final class Readiness {
     private final Health health;
 
     /**
-     * Whether this node can be assumed to know the leader's commit index. Until then, a follower cannot tell how far
-     * behind it is. Set when an append arrives, because appends carry the commit index. Also set once the leader has
-     * been heard in two different ticks, because the leader sends its commit index in a separate message along with
-     * each heartbeat. It may omit that message only for a follower that has applied as much as the leader.
+     * Whether this node has learned the current leader's commit index, without which it cannot tell how far behind it
+     * is. The flag is set when an append arrives, because appends carry the commit index.
+     *
+     * <p>The flag is also set once messages from the leader have arrived in two different ticks. By then the leader has
+     * sent its commit index along with a heartbeat, unless this node is already up to date.
      */
     private boolean knowsLeaderCommit;
 
@@ -39,9 +40,8 @@ public final class Readiness {
     private boolean receivesAppends;
 
     /**
-     * A recent commit index of the leader. The time that this node takes to apply the entries up to it shows whether
-     * the node keeps up. {@code targetTick} and {@code lastIndexAtTarget} are the tick and the log's last index at the
-     * moment when this target was chosen.
+     * A recent commit index of the leader, which this node must apply in time to count as caught up. {@code targetTick}
+     * is the tick at which this target was chosen, and {@code lastIndexAtTarget} was the log's last index at that time.
      */
     private long target = NO_TARGET;
 
@@ -55,8 +55,8 @@ public final class Readiness {
     private boolean caughtUp;
 
     /**
-     * Whether the snapshot found at startup is still being restored. The applied index already includes that snapshot,
-     * so it cannot show this.
+     * Whether the state machine is still restoring the snapshot that was found at startup. A separate flag is needed
+     * because the applied index is set to the snapshot's index before the restore finishes.
      */
     private boolean restoring;
 
@@ -124,7 +124,7 @@ public final class Readiness {
             return Phrase.NO_LEADER.words();
         }
         if (!nodeState.isLeader() && ticks.now() - lastHeardTick > Health.HANG_TIMEOUTS * electionTicks) {
-            // A node that does not vote never campaigns, and so never forgets its last leader.
+            // A learner never starts an election, so it would otherwise keep reporting a leader that is gone.
             return Phrase.NO_LEADER.words() + ": the last one has been silent for three election timeouts";
         }
         if (restoring || nodeState.applied() < snapshotIndex) {

@@ -14,8 +14,8 @@ import dev.coracle.raft.RawNode;
  */
 public final class ElectionPolicy {
     /**
-     * The number of election timeouts by which an unhealthy node delays its campaign. It must campaign eventually,
-     * since it may have the only up-to-date log.
+     * The number of election timeouts by which an unhealthy node delays starting an election, so that healthy nodes can
+     * win first. The delay is finite because the unhealthy node may be the only one with an up-to-date log.
      */
     private static final int DELAY_TIMEOUTS = 3;
 

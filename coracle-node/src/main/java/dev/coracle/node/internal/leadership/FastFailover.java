@@ -11,29 +11,28 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Starts an election early when the leader's process seems to be gone, because its connection closed and a new one was
- * refused. Used only by the node's event loop.
+ * Starts an election early when the leader's process seems to have crashed, because its connection closed and a new one
+ * was refused. Used only by the node's event loop.
  *
- * <p>A refused connection is only a hint, since a proxy or a firewall can cause one while the leader lives. So a
- * follower acts only if no leader lease depends on it ({@link NoVotePromise#maybeRelease}). The pre-vote keeps a
- * minority from deposing a leader that the others still hear.
+ * <p>A refused connection is only a hint, because a proxy or firewall can cause one while the leader is alive. A
+ * follower therefore acts only if the leader cannot be holding a read lease ({@link NoVotePromise#maybeRelease}). The
+ * pre-vote prevents a minority from deposing a leader that the other members can still reach.
  *
- * <p>The failover runs in time slots, each a small fraction of an election timeout. After one slot without a message
- * from the leader, a follower forgets the leader, and so starts to grant pre-votes. Each voter then campaigns in its
- * own slot, in the order of ids, which
- * each group of a host rotates differently. There are several such rounds, since the voter with the newest log may have campaigned
- * before the others had forgotten the leader.
+ * <p>To avoid split votes, the voters campaign one after another, each in its own short time slot. During the first
+ * slot, all followers wait for a message from the leader. If none arrives, they forget the leader and start granting
+ * pre-votes. The voters then campaign in the order of their IDs, rotated by {@code failoverRotation}. The sequence is
+ * repeated a few times, because the only electable voter may have campaigned too early.
  *
- * <p>If messages take longer than a slot, campaigns overlap. So a voter that grants a pre-vote to a candidate that comes
- * before it gives up its own campaign. If no leader results, the normal election timeout applies.
+ * <p>Campaigns can overlap if messages are slow. A voter therefore abandons its campaign if it grants a pre-vote to a
+ * candidate that is earlier in the order. If no leader is elected, the normal election timeout applies.
  */
 public final class FastFailover {
     private static final int SLOTS_PER_ELECTION_TIMEOUT = 50;
 
     /**
-     * How long a dead leader's last messages may take to arrive, in time slots after the refused connection. Until
-     * then, a message from the leader does not prove that the leader is alive. A slot is a small fraction of an
-     * election timeout.
+     * The grace period after the leader has refused a connection, in slots of 1/50 of an election timeout. A message
+     * from the leader during this period does not prove that the leader is alive, because it may have been sent just
+     * before the crash.
      */
     private static final int MAX_LATE_SLOTS = 10;
 
@@ -62,16 +61,13 @@ public final class FastFailover {
     private long dueNanos;
     private int campaigns;
 
-    /**
-     * The node ID that comes first in this group's rotated campaign order. IDs are compared by their distance after
-     * this ID.
-     */
+    /** The ID of the voter that campaigns first. The other voters follow in ascending order of ID, wrapping around. */
     private long firstId;
 
     /**
-     * Whether this node has given up its campaign in favour of a candidate with a lower id. The flag is set when that
-     * candidate's pre-vote request arrives, not when this node grants it, since a disk write may delay the reply. It is
-     * cleared if this node rejects the candidate.
+     * Whether this node has abandoned its campaign in favor of a candidate that is earlier in the campaign order. The
+     * flag is set as soon as that candidate's pre-vote request arrives, because this node's response may be delayed by
+     * a disk write. It is cleared if the response turns out to be a rejection.
      */
     private boolean yielded;
 
@@ -115,8 +111,8 @@ public final class FastFailover {
     }
 
     /**
-     * Gives up this node's campaign when a candidate with a lower id asks for a pre-vote. Called for each message
-     * passed to the Raft core.
+     * Abandons this node's campaign if the message is a pre-vote request from a candidate that is earlier in the
+     * campaign order. Called for each received message.
      */
     public void received(Message message) {
         if (state == State.CAMPAIGNING && message instanceof Message.PreVote && isLower(message.from())) {
@@ -125,9 +121,9 @@ public final class FastFailover {
     }
 
     /**
-     * Resumes this node's campaign if the outgoing message denies a pre-vote to a candidate with a lower id. This node
-     * gave up its campaign when that candidate's request arrived; see {@link #received}. Called for each outgoing
-     * message.
+     * Resumes this node's campaign if the outgoing message rejects the pre-vote request of a candidate that is earlier
+     * in the campaign order. This node had abandoned its campaign when that request arrived; see {@link #received}.
+     * Called for each outgoing message.
      */
     public void sent(Message message) {
         if (yielded && message instanceof Message.PreVoteReply reply && reply.reject() && isLower(reply.to())) {

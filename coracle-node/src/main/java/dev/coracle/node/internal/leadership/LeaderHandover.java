@@ -37,9 +37,9 @@ public final class LeaderHandover {
     private static final int PAUSE_TIMEOUTS = 2;
 
     /**
-     * Limits the back-off of an unhealthy leader that finds no successor. Asking the voters to take over delays
-     * proposals, so the leader pauses between attempts. If the leader still serves requests, the pause doubles each
-     * time, up to this multiple of the first pause.
+     * The maximum backoff between an unhealthy leader's attempts to transfer leadership, as a multiple of the initial
+     * backoff. Each attempt blocks proposals, so a leader that can still serve requests doubles its backoff whenever
+     * all voters have declined.
      */
     private static final int MAX_PAUSE_FACTOR = 32;
 
@@ -74,8 +74,8 @@ public final class LeaderHandover {
     private boolean offering;
 
     /**
-     * The ticks added to the pause that an unhealthy leader makes after no voter agreed to take over. The value grows
-     * each time that all voters decline. It is added only while the leader still serves requests.
+     * The additional backoff, in ticks, before an unhealthy leader tries again to transfer leadership. It grows each
+     * time that all voters decline. It applies only while the leader can still serve requests.
      */
     private long extraPauseTicks;
 
@@ -140,8 +140,8 @@ public final class LeaderHandover {
         if (leaderNow == pending.target) {
             pending.done(leaderNow);
         } else if (leaderNow == id && core.status().transferee() != pending.target) {
-            // Postpone the next automatic leadership transfer. The caller may now try a membership change instead,
-            // which the Raft core would refuse during a transfer.
+            // Postpone the next automatic leadership transfer. After this failed transfer, the caller may try a
+            // membership change instead, and the Raft core refuses those during a transfer.
             nextOfferTick = Math.max(nextOfferTick, ticks.now() + pauseTicks / PAUSE_TIMEOUTS);
             resumeLeavingJoint();
             pending.fail(new Failure(
@@ -177,9 +177,9 @@ public final class LeaderHandover {
     }
 
     /**
-     * Gives up leadership if this leader's disk hangs, because it can then neither apply entries nor answer proposals.
-     * It first tries a transfer to the voter with the most entries, however far behind that voter is. If the transfer
-     * fails, it steps down.
+     * Gives up leadership if this leader's disk hangs, because the leader can then neither apply entries nor respond to
+     * proposals. It first tries to transfer leadership to the most up-to-date voter, even if that voter is far behind.
+     * If the transfer fails, it steps down.
      */
     public void leaveIfDiskHangs() {
         if (!nodeState.isLeader() || !writes.diskHangs()) {

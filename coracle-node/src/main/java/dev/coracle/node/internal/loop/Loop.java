@@ -65,16 +65,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node's event loop, which drives the Raft core. It feeds ticks, messages and requests into the core, and
- * distributes the resulting writes, messages and committed entries. It never blocks, and does not apply commands. Only
- * this class and its helper objects use the core.
+ * The node's event loop, which drives the Raft core. It passes ticks, messages and requests to the core, and dispatches
+ * the resulting disk writes, outgoing messages and committed entries. It never blocks, and does not apply commands.
  *
- * <p>This class connects those helpers and defines the order of one iteration ({@link #turn}): first the results of the
- * background workers, then ticks, received messages and requests, and finally the core's output. The helpers hold all
- * state that lasts from one iteration to the next.
+ * <p>The work and its state are in helper objects. This class calls them in a fixed order in each iteration
+ * ({@link #turn}): results of background workers, ticks, received messages, requests, and finally the core's output.
  *
- * <p>Invariant: the {@link StoredLog} holds exactly the writes that the storage writer has completed. It is updated in
- * the order of the writes, and before the core is told of each.
+ * <p>Invariant: the {@link StoredLog} reflects exactly the completed disk writes. It is updated in write order, before
+ * the core is told of each write.
  */
 public final class Loop extends NodeAgent {
     /**
@@ -83,7 +81,8 @@ public final class Loop extends NodeAgent {
     private static final long STOPPED_REST_NANOS = 1_000_000_000;
 
     /**
-     * An iteration that handles fewer items than this cannot have reached the per-iteration limit of any of its steps.
+     * An iteration that handles fewer items than this has drained its input queues, because each queue's limit per
+     * iteration is at least this high.
      */
     private static final int SMALL_TURN = 256;
 
@@ -99,8 +98,8 @@ public final class Loop extends NodeAgent {
     private final long tickNanos;
 
     /**
-     * Whether the byte limit is large enough to admit the largest request while a few small, completed requests still
-     * count against it.
+     * Whether {@code maxPendingBytes} exceeds {@code maxProposalBytes} by at least 1 MiB. If so, a few small finished
+     * requests can be released late without blocking a proposal of the maximum size.
      */
     private final boolean hasSpareBytes;
 
@@ -145,9 +144,9 @@ public final class Loop extends NodeAgent {
     private volatile Runnable help = this::wake;
 
     /**
-     * Whether the applier's finished tasks may wait for the event loop's next iteration, at the latest at the next
-     * tick. Their callers already have responses, so a host does not wake the loop for them unless they block other
-     * work.
+     * Whether the apply thread may skip waking the event loop when it finishes tasks. The loop then collects those
+     * tasks in its next iteration, at the latest at the next tick. This saves wake-ups on a shared thread, and does not
+     * delay callers, who have already received their responses.
      */
     private volatile boolean collectsLater;
 
@@ -297,11 +296,12 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Prepares this event loop to share a thread with other loops. The loop then skips missed ticks when it runs late,
-     * and processes several ticks together between heartbeats. After the node stops, the caller must call
-     * {@link #closeViews}.
+     * Prepares this event loop to share a thread with other nodes' event loops. To reduce its load on that thread, the
+     * loop then wakes up less often for ticks, and drops missed ticks instead of catching up. After the node stops, the
+     * caller must call {@link #closeViews}.
      *
-     * @param isOverloaded checked in each iteration; while it returns true, the node forms fewer and larger batches
+     * @param isOverloaded tells whether the shared thread is overloaded, in which case the node uses fewer and larger
+     *     batches
      */
     public void shareThread(BooleanSupplier isOverloaded) {
         sharesThread = true;
@@ -309,7 +309,8 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Checks whether {@link #restNanos} accounts for the next tick. If not, the event loop must be run every half tick.
+     * Checks whether this event loop schedules its own wake-ups for ticks through {@link #restNanos}. If not, the
+     * caller must run it every half tick.
      */
     public boolean restsUntilTick() {
         return ticks.havePhase();
@@ -323,8 +324,8 @@ public final class Loop extends NodeAgent {
     @Override
     public long restNanos(long nowNanos) {
         if (lifecycle.hasStopped()) {
-            // A stopped node never sends the messages or proposals that it has delayed for batching, so their timers
-            // must not keep the event loop's thread awake.
+            // Ignore the batching timers. A stopped node never sends its delayed messages or proposals, so those timers
+            // would stay due and keep this thread spinning.
             return ticks.havePhase() ? STOPPED_REST_NANOS : Long.MAX_VALUE;
         }
         long rest = Math.min(
@@ -363,9 +364,9 @@ public final class Loop extends NodeAgent {
                     + transportEvents.take(nowNanos)
                     + messageIntake.take(nowNanos);
         }
-        // Fast failover starts an early election after a leader's crash. It runs even if the queue of disk writes is
-        // full, since its expired timer would otherwise keep this thread spinning. A full queue does no harm here: fast
-        // failover only starts a pre-vote, and a pre-vote writes nothing.
+        // Advance the fast failover (an early election after a leader's crash) even if the queue of disk writes is
+        // full. Otherwise its expired timer would keep this thread spinning. This is safe because it only starts a
+        // pre-vote, which writes nothing to disk.
         failover.advance(nowNanos);
         unwritten.releaseWritten();
         log.lent().retry(nodeState.applied(), core);
@@ -388,8 +389,8 @@ public final class Loop extends NodeAgent {
         rareWork += planCollection();
         // Wake the state machine's thread first, so that it works while the messages are being sent.
         applier.feed();
-        // Delay commit announcements longer under load. On a shared thread, the next commit takes longer than the usual
-        // delay.
+        // Under load, wait longer before announcing a new commit index to followers, because a later append will
+        // probably carry it. On a thread that is shared with other nodes, that append takes longer to come.
         outbox.expectMore(overloaded
                 || (sharesThread && proposals.size() + openRequests.waiting().size() > 0));
         if (outbox.restNanos(nowNanos) == 0) {
@@ -417,8 +418,9 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Updates {@link #collectsLater}. Returns 1 if the applier may have just finished a task without waking the event
-     * loop.
+     * Decides whether the apply thread may skip waking the event loop when it finishes tasks. Returns 1 if that has
+     * just been disallowed, and 0 otherwise. The 1 forces another iteration, which collects any task that finished
+     * without a wake-up.
      */
     private int planCollection() {
         boolean later = sharesThread
@@ -443,7 +445,7 @@ public final class Loop extends NodeAgent {
         }
     }
 
-    /** Releases budget capacity and other memory that the node holds but no longer needs. */
+    /** Returns memory that this node no longer needs to the budgets that it shares with other nodes. */
     private void returnUnusedMemory() {
         shares.releaseReserved();
         shares.applying.setHanging(health.isInLongCall());
@@ -575,8 +577,8 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Stops reading entries for an unresponsive follower until it responds to a heartbeat, which frees the memory
-     * budget for other followers.
+     * Stops reading log entries from disk for an unresponsive follower, so that other followers can use that memory.
+     * Replication resumes when the follower responds to a heartbeat.
      */
     private void onSilentFollower(long follower) {
         log.dropFetched(follower);
@@ -668,7 +670,10 @@ public final class Loop extends NodeAgent {
         return count;
     }
 
-    /** Closes the views that the state machine of a stopped node has captured. This runs application code, which may block. */
+    /**
+     * Releases the views of the state that a stopped node's state machine captured for snapshots but never wrote. This
+     * runs application code, which may block.
+     */
     public void closeViews() {
         ApplyWork done = applier.takeDone();
         while (done != null) {

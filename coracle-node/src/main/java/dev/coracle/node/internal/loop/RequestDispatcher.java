@@ -52,11 +52,11 @@ final class RequestDispatcher {
     }
 
     /**
-     * Starts the waiting requests if a leader is known. Proposals keep waiting if too many disk writes are unfinished,
-     * or if the commands already collected in this call fill one append message.
+     * Starts the waiting requests if a leader is known. Some proposals may keep waiting, because too many disk writes
+     * are unfinished, or because one call proposes only as many commands as fit into one append message.
      *
      * @param room whether the queue of disk writes had room when this iteration of the event loop began
-     * @return the number of requests that no longer wait
+     * @return the number of requests that were removed from the waiting queues
      */
     int dispatch(boolean room, long nowNanos) {
         int ready = room && nodeState.isLeader() ? openRequests.waiting().size() : 0;
@@ -95,8 +95,7 @@ final class RequestDispatcher {
                 openRequests.failNotLeader(request, nodeState.leader());
             } else if (request instanceof Request.Transfer transfer) {
                 // Propose the waiting commands first, because the Raft core refuses proposals during a leadership
-                // transfer. Only about one append message's worth is proposed here. The remaining commands are refused
-                // later, and can safely be retried.
+                // transfer. If they do not all fit into one append message, the rest fail later with a retryable error.
                 proposeWaiting();
                 proposer.proposeBatch();
                 handover.transfer(transfer);

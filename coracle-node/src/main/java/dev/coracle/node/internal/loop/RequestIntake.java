@@ -114,9 +114,9 @@ final class RequestIntake {
             askStatus.done(statusReporter.status(nowNanos));
             openRequests.forget(request);
         } else if (request instanceof Request.Campaign campaign) {
-            // Do not campaign while a leader's lease may still rely on this node. The exception is a node that is the
-            // only voter and knows no leader. If the only voter does know a leader, that leader may remain from an
-            // earlier configuration and still hold a lease.
+            // Do not campaign while a leader may still hold a lease that relies on this node not voting. A sole voter
+            // may campaign anyway, but only if it knows no leader. A known leader could be left over from an earlier
+            // configuration, and could still hold a lease.
             boolean bound = promise.isBinding() && (nodeState.knowsLeader() || !isOnlyVoter());
             if (!bound) {
                 core.campaign();

@@ -21,22 +21,22 @@ final class DelayedCommitUpdates {
     private static final long WAIT_NANOS = 1_000_000;
 
     /**
-     * How long a commit update may be delayed when a later message is certain to follow. This covers the duration of a
-     * commit on a host with many busy groups.
+     * The maximum delay for announcing a new commit index to a follower while another append is expected, which would
+     * make the announcement unnecessary. It is long enough for a commit in a process with many busy Raft groups.
      */
     private static final long LONG_WAIT_NANOS = 20_000_000;
 
-    /** The delayed updates, in the order in which they will be sent. */
+    /** The delayed empty appends that announce a new commit index, in the order in which they will be sent. */
     private final List<Message.Append> waiting = new ArrayList<>();
 
-    /** The time from which the oldest update has been delayed. */
+    /** The time at which the oldest waiting commit announcement was first delayed. */
     private long sinceNanos;
 
     private long waitNanos = WAIT_NANOS;
 
     /**
-     * Selects the longer delay while another append or commit is expected. This also affects updates that are already
-     * waiting.
+     * Sets whether another append or commit is expected soon. If so, commit announcements are delayed for longer,
+     * including those that are already waiting.
      */
     void expectMore(boolean expected) {
         waitNanos = expected ? LONG_WAIT_NANOS : WAIT_NANOS;
@@ -55,7 +55,7 @@ final class DelayedCommitUpdates {
         return true;
     }
 
-    /** Removes and returns the delayed update for a follower, or null if there is none. */
+    /** Removes and returns the delayed commit announcement for a follower, or null if there is none. */
     Message.@Nullable Append take(long follower) {
         for (int i = 0; i < waiting.size(); i++) {
             if (waiting.get(i).to() == follower) {
@@ -65,12 +65,15 @@ final class DelayedCommitUpdates {
         return null;
     }
 
-    /** Removes and returns the oldest delayed update, or null if there is none. */
+    /** Removes and returns the oldest delayed commit announcement, or null if there is none. */
     Message.@Nullable Append takeAny() {
         return waiting.isEmpty() ? null : waiting.remove(0);
     }
 
-    /** Returns the time until the delayed updates must be sent, or {@link Long#MAX_VALUE} if there are none. */
+    /**
+     * Returns the time until the delayed commit announcements must be sent, or {@link Long#MAX_VALUE} if there are
+     * none.
+     */
     long restNanos(long nowNanos) {
         return waiting.isEmpty() ? Long.MAX_VALUE : Math.max(0, sinceNanos + waitNanos - nowNanos);
     }

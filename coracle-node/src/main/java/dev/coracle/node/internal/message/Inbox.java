@@ -62,9 +62,9 @@ public final class Inbox implements Transport.Inbound {
     private long polledBytes;
 
     /**
-     * The received {@code InstallSnapshot} messages. They have their own queue, so that a full queue of ordinary
-     * messages cannot reject them. A rejection would waste the transfer, and the node would not learn that the
-     * transport has stored the snapshot's data.
+     * The received {@code InstallSnapshot} messages. They have their own queue, so that they are accepted even if the
+     * queue of ordinary messages is full. Rejecting one would waste the transfer, and leave snapshot data in the store
+     * that the node does not know about.
      */
     private final MpscAtomicArrayQueue<ReceivedSnapshot> snapshots = new MpscAtomicArrayQueue<>(MAX_SNAPSHOTS);
 
@@ -72,10 +72,12 @@ public final class Inbox implements Transport.Inbound {
     private final AtomicLong refused = new AtomicLong();
 
     /**
-     * The transport's latest "unreachable" report for each peer. {@code snapshotStatus} likewise holds the latest
-     * result of a snapshot transfer to each peer. These reports bypass the bounded message queue, because losing one
-     * could stall a peer. For example, a leader sends a peer no entries until it learns how the snapshot transfer
-     * ended. The two maps are sorted to keep simulations deterministic.
+     * The transport's latest "unreachable" report for each peer. The next field holds the latest result of a snapshot
+     * transfer to each peer.
+     *
+     * <p>These reports bypass the bounded message queue, because losing one could stall replication. For example, a
+     * leader sends a peer no entries until it learns how the snapshot transfer ended. The maps are sorted so that
+     * simulations are deterministic.
      */
     private final ConcurrentSkipListMap<Long, Message> unreachable = new ConcurrentSkipListMap<>();
 
@@ -151,8 +153,9 @@ public final class Inbox implements Transport.Inbound {
         }
         if (!share.tryTake(size)) {
             if (!message.entries().isEmpty() || messages.size() >= GUARANTEED_MESSAGES) {
-                // Drop the message, because pausing the connection would delay the heartbeats behind it. The leader
-                // will resend the entries.
+                // The shared memory budget is exhausted, so drop the message but report it as accepted. Returning false
+                // would pause the connection and delay the heartbeats behind this message. The leader will resend the
+                // entries.
                 return true;
             }
             share.take(size);
@@ -162,7 +165,8 @@ public final class Inbox implements Transport.Inbound {
         try {
             queued = messages.offer(message);
         } finally {
-            // The queue allocates when it grows, so it may throw.
+            // Release the reserved bytes if the message was not queued, which includes an OutOfMemoryError while the
+            // queue grows.
             if (!queued) {
                 bytes.addAndGet(-size);
                 share.release(size);
@@ -247,8 +251,8 @@ public final class Inbox implements Transport.Inbound {
     }
 
     /**
-     * Returns and resets the number of bytes that polled entries still hold in the host's budget. The caller releases
-     * those bytes once the entries are written. Only the event loop calls this.
+     * Returns the size of the entries polled since the last call. Those bytes still count against the shared memory
+     * budget, and the caller must release them once the entries are written to disk. Only the event loop calls this.
      */
     public long takePolledBytes() {
         long polled = polledBytes;

@@ -15,8 +15,9 @@ import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes outgoing messages to the transport. On the way, it adds the application's data to heartbeats, and marks those
- * heartbeats on which no leader lease will be based. Used only by the node's event loop.
+ * Passes outgoing Raft messages to the transport. It also attaches application data to heartbeats, and adds a
+ * {@code LeaseWaiver} flag to a heartbeat if the leader will not use it to obtain a read lease. Used only by the node's
+ * event loop.
  */
 public final class Outbox {
     private final long group;
@@ -104,7 +105,10 @@ public final class Outbox {
         }
     }
 
-    /** Lets commit updates wait longer while another append or commit is expected, which would replace them. */
+    /**
+     * Sets whether another append or commit is expected soon. If so, messages that only announce a new commit index are
+     * delayed for longer, because the later message will make them unnecessary.
+     */
     public void expectMore(boolean expected) {
         commitUpdates.expectMore(expected);
     }

@@ -12,15 +12,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Schedules many agents (background workers) with one ready queue and one timer queue. A <em>turn</em> is one
- * uninterrupted run of an agent. At most one thread runs an agent at a time, and each turn happens-before the next.
- * Callers first queue their work and then wake the agent, which guarantees another call of {@code doWork}.
+ * Schedules many agents (background workers) with one ready queue and one timer queue. At most one thread runs an agent
+ * at a time, and each run happens-before the next. A caller first queues work for an agent and then wakes it, which
+ * guarantees another call of {@code doWork}.
  *
- * <p>Waking and scheduling agents allocates no memory, so a full heap cannot lose a wake-up. The lock is a monitor for
- * the same reason.
+ * <p>Waking and scheduling agents allocates no memory, so that no wake-up is lost when the heap is full. For that
+ * reason the class uses {@code synchronized} rather than a lock that may allocate.
  */
 public abstract sealed class AgentPool permits Rounds, GrowingPool {
-    /** A time span that stands for "no limit", and is small enough for differences of times not to overflow. */
+    /**
+     * A duration that stands for "no limit". It is smaller than {@link Long#MAX_VALUE} so that time arithmetic does not
+     * overflow.
+     */
     public static final long FOREVER_NANOS = Long.MAX_VALUE / 4;
 
     private static final long TURN_NANOS = 1_000_000;
@@ -28,12 +31,15 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
 
     final Clock clock;
 
-    /** Guards the fields below, and is notified when an agent is removed. Never held while an agent or handler runs. */
+    /**
+     * The lock that guards the pool's queues. Waiters on it are notified when a worker is removed from the pool. It is
+     * never held while a worker or an error handler runs.
+     */
     final Object lock = new Object();
 
     /**
-     * The agents' timers, with capacity for one per agent. Waking an agent does not cancel its timer, because the timer
-     * usually remains correct.
+     * The workers' pending timers, at most one per worker. Waking a worker early does not cancel its timer, because the
+     * worker usually requests the same wake-up time again.
      */
     private final Timers timers = new Timers();
 
@@ -56,10 +62,11 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
     abstract void dispatch();
 
     /**
-     * Lets a thread make many agents ready before a pool thread is woken. Otherwise the pool thread would preempt the
-     * caller for each agent, and then go back to sleep.
+     * Sets a condition under which waking a worker does not immediately wake a pool thread. A caller can then wake many
+     * workers and dispatch them together. Otherwise a pool thread would wake up, preempt the caller and go back to
+     * sleep for each of them.
      *
-     * @param condition true for a thread that is certain to call {@link #dispatchReady} soon
+     * @param condition must return true only on a thread that will soon call {@link #dispatchReady}
      */
     public final void dispatchLaterIf(BooleanSupplier condition) {
         synchronized (lock) {
@@ -132,7 +139,10 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         last = handle;
     }
 
-    /** Takes the agent that has been ready longest. The caller holds the lock, and must {@link #settle} the agent. */
+    /**
+     * Removes and returns the first worker in the ready queue, or null if the queue is empty. The caller must hold the
+     * lock, and must call {@link #settle} after it has run the worker.
+     */
     final @Nullable Handle takeFirst() {
         Handle taken = first;
         if (taken != null) {
@@ -146,8 +156,9 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
     }
 
     /**
-     * Removes, requeues or suspends an agent after it has run. The caller must hold the lock, and must ensure that a
-     * thread checks the ready queue and the timers afterward.
+     * Returns a worker to the pool after it has run. Depending on its state, the worker is removed, queued again, or
+     * put to sleep. The caller must hold the lock, and must ensure that some thread then checks the ready queue and the
+     * timers.
      */
     final void settle(Handle handle) {
         handle.runner = null;
@@ -185,7 +196,10 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         return true;
     }
 
-    /** Returns the time until the next timer, or {@link #FOREVER_NANOS}. The caller holds the lock. */
+    /**
+     * Returns the time until the next timer expires, or {@link #FOREVER_NANOS} if there is none. The caller must hold
+     * the lock.
+     */
     final long untilTimer(long now) {
         Handle handle = timers.earliest();
         return handle == null ? FOREVER_NANOS : Math.max(0, handle.dueNanos - now);
@@ -204,15 +218,19 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         }
     }
 
-    /** An agent's registration in a pool. The agent is sleeping, ready, running or removed. */
+    /**
+     * The handle of one worker (an {@link Agent}) in a pool. It tracks whether the worker is sleeping, ready, running
+     * or removed, and lets callers wake or remove the worker.
+     */
     public final class Handle {
         private final Agent agent;
         private final long maxSleepNanos;
         private final Consumer<Throwable> onError;
 
         /**
-         * Whether another call of {@code doWork} is guaranteed, unless the agent is removed. False while the agent
-         * sleeps. The flag is cleared only just before such a call, so a thread that sees it set can skip the lock.
+         * Whether the worker has a wake-up pending, so that its {@code doWork} will be called again. The flag is
+         * cleared just before that call. A thread that wants to wake the worker and finds the flag set therefore need
+         * not take the lock.
          */
         private volatile boolean signalled;
 
@@ -303,8 +321,8 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         }
 
         /**
-         * Returns the time until the next multiple of the agent's maximum sleep time. Agents with the same maximum thus
-         * become ready together, and share one thread wake-up.
+         * Returns the time until this worker's next periodic wake-up. Wake-ups are aligned to multiples of
+         * {@code maxSleepNanos}, so that workers with the same period are run with a single thread wake-up.
          */
         private long untilPoll(long now) {
             return maxSleepNanos >= FOREVER_NANOS ? FOREVER_NANOS : maxSleepNanos - Math.floorMod(now, maxSleepNanos);
@@ -323,9 +341,9 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         }
 
         /**
-         * Waits until no other thread runs the agent or will run it. Call this after {@link #finish} or
-         * {@link #withdraw}; after {@code withdraw} it needs no free pool thread. The wait is uninterruptible, and
-         * preserves the interrupt flag.
+         * Waits until no other thread is running this worker or will run it again. Call this after {@link #finish} or
+         * {@link #withdraw}. After {@code withdraw}, the wait ends even if all pool threads are busy with other
+         * workers. The wait is uninterruptible, and preserves the interrupt flag.
          */
         public void awaitEnd() {
             awaitEnd(clock.nanoTime() + FOREVER_NANOS);

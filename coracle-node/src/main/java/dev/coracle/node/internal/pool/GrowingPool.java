@@ -16,37 +16,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A pool for agents that may block. It starts up to a base number of workers as soon as they are needed. While agents
- * wait, it replaces workers that are stuck in one turn, or that spend their turns waiting, up to a maximum. A long queue
- * alone starts no worker, since more threads do not help a busy processor. Surplus workers end when they are no longer needed.
+ * A thread pool for agents (background tasks) that may block. It starts worker threads on demand, up to a base number.
+ * Beyond that, it adds a thread only if agents are waiting and existing threads are blocked or stuck in one long run. A
+ * long queue alone adds no threads, because they would not help when the CPU is saturated. Extra threads exit when they
+ * are no longer needed.
  *
- * <p>The <em>timekeeper</em> is one further thread. It runs no agents, so it can fire timers and start workers while all
- * workers are blocked. It sleeps without a time limit while there is no timer and no agent waits.
+ * <p>A separate monitoring thread, the timekeeper, fires timers and starts worker threads. It runs no agents, so it
+ * keeps working even if all worker threads are blocked.
  */
 public final class GrowingPool extends AgentPool {
     /**
-     * The interval at which the monitoring thread samples the workers' states while agents are waiting for a thread.
+     * The interval at which the monitoring thread checks whether the worker threads are blocked. It checks only while
+     * tasks are waiting for a thread.
      */
     static final long LOOK_NANOS = 5_000_000;
 
-    /** How long a worker runs agents back to back before it flushes their output and wakes a second worker. */
+    /**
+     * How long a worker thread runs queued agents back to back before it flushes their deferred replies and wakes
+     * another thread to help.
+     */
     private static final long BATCH_NANOS = 250_000;
 
     /**
-     * An agent's run counts as long after this many samples. Counting samples instead of time keeps a process pause
-     * from making a run look long.
+     * A worker thread counts as stuck in a long run once this many periodic checks have found it running the same
+     * agent. Checks are counted instead of time, so that a pause of the whole process does not make a run look long.
      */
     private static final int LONG_LOOKS = 4;
 
-    /** An agent that has used the CPU for this many samples (two seconds) counts as blocked. */
+    /**
+     * A worker thread that has been running the same agent for this many periodic checks (two seconds) is treated as
+     * blocked, even if it is using the CPU.
+     */
     private static final int HUNG_LOOKS = 400;
 
-    /** A bit mask that selects the latest eight samples from a worker's history. */
+    /**
+     * A bit mask that selects the latest eight samples from a worker thread's history, in which each bit records
+     * whether the thread was blocked.
+     */
     private static final int RECENT_LOOKS = 0xff;
 
     /**
-     * The maximum number of CPU-bound workers to replace. The limit is low because such workers may only indicate
-     * overload.
+     * The maximum number of threads in long CPU-bound runs for which the pool starts additional threads. The limit is
+     * low because long runs may simply mean that the CPU is overloaded, which more threads would not fix.
      */
     private static final int MAX_COMPUTING = 8;
 
@@ -64,18 +75,21 @@ public final class GrowingPool extends AgentPool {
     @SuppressWarnings("UnnecessaryLambda") // Created in advance, since it may be needed when the heap is full.
     private final Consumer<Throwable> warn = cause -> LOGGER.warn("a pool of threads failed, and tries again", cause);
 
-    /** All workers, including one that is being started. Guarded by the lock, like all fields below. */
+    /**
+     * All worker threads, including one that is being started. This field and those below are guarded by the pool's
+     * lock.
+     */
     private final List<Worker> workers;
 
-    /** The sleeping workers. The last is woken first. */
+    /** The idle worker threads. The most recently idle thread is at the end, and is woken first. */
     private final List<Worker> idle;
 
     /** The number of workers that were started or woken for a ready agent, and have not checked the ready queue yet. */
     private int arriving;
 
     /**
-     * The thread that fires timers and starts workers. Null before the first agent is added, and while a closed pool
-     * has nothing to wait for.
+     * The monitoring thread, which fires timers and starts worker threads. Null until it is first needed, and after it
+     * has exited because the pool is closed and has no work.
      */
     private @Nullable Thread timekeeper;
 
@@ -91,7 +105,8 @@ public final class GrowingPool extends AgentPool {
     private boolean closed;
 
     private final Burst.Flush wakeWorkers = new Burst.Flush() {
-        // The thread that deferred the dispatch is blocked, so wake a worker for each ready agent.
+        // This runs early only if the thread that queued the agents has blocked. The agents may be what it is waiting
+        // for, so wake a worker thread for each of them.
         @Override
         public void flush() {
             synchronized (lock) {
@@ -185,7 +200,10 @@ public final class GrowingPool extends AgentPool {
         LockSupport.unpark(worker.thread);
     }
 
-    /** Ensures that the timekeeper wakes in time to start a worker. */
+    /**
+     * If agents are waiting and the pool may grow, schedules the monitoring thread to check whether another worker
+     * thread is needed.
+     */
     private void watchQueue() {
         if (first != null && mayGrow()) {
             wakeTimekeeperBy(nextLook(first));
@@ -200,8 +218,8 @@ public final class GrowingPool extends AgentPool {
         if (workers.size() < baseThreads) {
             return waiting.readyNanos;
         }
-        // Once the pool has grown, sample the workers even if agents wait only briefly. Otherwise the pool would stop
-        // growing before it has enough threads.
+        // At its base size, the pool checks for blocked threads only after an agent has waited for a full interval. A
+        // pool that has already grown checks at every interval, or it would stop growing before it has enough threads.
         boolean fresh = workers.size() == baseThreads && waiting.readyNanos - lookedNanos > 0;
         return LOOK_NANOS + (fresh ? waiting.readyNanos : lookedNanos);
     }
@@ -223,7 +241,10 @@ public final class GrowingPool extends AgentPool {
         }
     }
 
-    /** Does one step of the timekeeper, which may be a sleep. Returns false if that thread must end. */
+    /**
+     * Runs one iteration of the monitoring thread. It fires due timers, and then checks a worker thread, starts a new
+     * one, or sleeps. Returns false if the monitoring thread should exit.
+     */
     private boolean keepTime() {
         long now = clock.nanoTime();
         long sleepNanos;
@@ -266,7 +287,7 @@ public final class GrowingPool extends AgentPool {
             Worker worker = workers.get(i);
             if (worker.taken != null && worker.looks < HUNG_LOOKS) {
                 worker.looks++;
-                // Do not sample a worker again once it has been found blocked in a long run.
+                // Skip further checks of a thread that has already been found blocked during this long run.
                 worker.examined = worker.looks > LONG_LOOKS && worker.isWaiting();
             }
         }
@@ -313,7 +334,8 @@ public final class GrowingPool extends AgentPool {
             synchronized (lock) {
                 if (worker != null && workers.remove(worker)) {
                     arriving--;
-                    // Dispatch again, because no idle worker was woken while the new worker was expected to start.
+                    // The new thread failed to start. Dispatch again, because waking idle threads was skipped while it
+                    // was starting.
                     dispatchReady();
                 }
             }
@@ -325,7 +347,10 @@ public final class GrowingPool extends AgentPool {
         }
     }
 
-    /** Tells whether more than the base number of workers are free, and the pool has not grown for a while. */
+    /**
+     * Checks whether the pool can shrink, because it has more unblocked threads than its base number and has not grown
+     * recently.
+     */
     private boolean hasSurplus(long now) {
         if (workers.size() <= baseThreads || now - grewNanos < keepAliveNanos) {
             return false;
@@ -398,20 +423,21 @@ public final class GrowingPool extends AgentPool {
         private boolean othersWait;
 
         /**
-         * Whether the worker is running an agent, as opposed to waiting for the pool's lock, which is no reason to grow
-         * the pool. Written by the worker without the lock.
+         * Whether this thread is currently inside an agent. Only then does blocking count as a reason to grow the pool,
+         * because outside an agent the thread may just be waiting for the pool's lock. Written without the lock.
          */
         private volatile boolean inTurn;
 
-        /** The number of times that this worker was sampled while running its current agent. */
+        /** The number of periodic checks that have found this thread running its current agent. */
         private int looks;
 
-        /** Whether {@link #history} includes the latest sample. */
+        /** Whether the monitoring thread has sampled this thread's state for the current periodic check. */
         private boolean examined = true;
 
         /**
-         * One bit per sample, set if the worker was blocked. The lowest bit is the latest sample. The history spans
-         * agent runs, which may be short.
+         * The results of the recent checks of this thread, one bit each, with the latest in the lowest bit. A set bit
+         * means that the thread was blocked. The history is kept across agents, so that frequent short blocking is
+         * detected too.
          */
         private int history;
 
@@ -437,7 +463,10 @@ public final class GrowingPool extends AgentPool {
             return Integer.bitCount(history) >= LONG_LOOKS;
         }
 
-        /** Checks whether this worker is blocked now, and either has been in one long run or is blocked frequently. */
+        /**
+         * Checks whether this thread counts as blocked for the purpose of growing the pool. It must have been blocked
+         * at the last check, and must either be stuck in one long run or have been blocked frequently.
+         */
         boolean isWaiting() {
             return (history & 1) != 0 && (looks >= LONG_LOOKS || oftenWaits());
         }
@@ -453,8 +482,8 @@ public final class GrowingPool extends AgentPool {
                 if (taken != null) {
                     release(taken, now);
                 } else if (now - takenNanos >= keepAliveNanos) {
-                    // Reset the history. The worker has been idle for a long time, so the agents that blocked it no
-                    // longer need it.
+                    // This thread has been idle for a long time, so forget how often it used to block. That allows it
+                    // to exit if the pool has too many threads.
                     history = 0;
                 }
                 if ((closed && first == null) || (!oftenWaits() && hasSurplus(now))) {

@@ -7,40 +7,45 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An agent that runs other agents in rounds. A round gives a turn to every agent that was ready at its start, and then
- * runs one action for all of them, such as a flush or a sync. An agent counts as running until that action has ended.
+ * Runs many agents (background workers) in rounds on one thread. A round runs each agent that was ready at its start,
+ * and then performs one shared action, such as a network flush or a disk sync. An agent counts as running until that
+ * action has finished. This class is itself an agent.
  */
 public final class Rounds extends AgentPool implements Agent {
     /**
-     * The maximum number of {@code doWork} calls per agent and round. The second call usually finds no work, which
-     * saves another round.
+     * The maximum number of {@code doWork} calls for each worker in one round. The second call usually confirms that
+     * the worker is idle, so that it need not be scheduled for the next round.
      */
     private static final int CALLS_PER_TURN = 2;
 
-    /** A round of more agents than this shows that the host is busy. */
+    /** A round that runs more workers than this counts as large, which indicates that the process is busy. */
     private static final int BUSY_AGENTS = 4;
 
     private static final long BUSY_NANOS = 10_000_000;
 
     /**
-     * The minimum time between the start of a large round and the start of the next, so that more agents share one
-     * flush or sync.
+     * The minimum interval from the start of a round with many workers to the start of the next round. The pause lets
+     * more workers become ready and share one disk sync.
      */
     static final long PACE_NANOS = 1_500_000;
 
     /**
-     * The minimum time between rounds per agent, up to a maximum. It lengthens the interval after a very large round.
+     * The interval between rounds for each worker that ran in the previous round. A round with very many workers is
+     * thus followed by a longer pause, up to {@link #MAX_PACE_NANOS}.
      */
     private static final long AGENT_PACE_NANOS = 100_000;
 
     private static final long MAX_PACE_NANOS = 5_000_000;
 
-    /** The host counts as overloaded if large rounds take more than {@code 1 / OVERLOAD_DIVISOR} of the time. */
+    /**
+     * The process counts as overloaded if rounds with many workers take up more than {@code 1 / OVERLOAD_DIVISOR} of
+     * the elapsed time.
+     */
     private static final int OVERLOAD_DIVISOR = 12;
 
     /**
-     * The host counts as overloaded when {@link #loadUntilNanos} is this far ahead of the clock. Rounds that only tick
-     * idle groups stay well below this.
+     * The overload threshold: the process counts as overloaded when the load measure {@link #loadUntilNanos} is this
+     * far ahead of the clock. The threshold is high enough that ticking idle Raft groups does not reach it.
      */
     private static final long OVERLOAD_NANOS = 50_000_000;
 
@@ -52,22 +57,25 @@ public final class Rounds extends AgentPool implements Agent {
     private volatile Runnable wakeUp = () -> {};
 
     /**
-     * The time until which other threads do not run rounds themselves. Long rounds would keep those threads from their
-     * own work, and many short rounds would cost a flush each.
+     * Until this time, only the dedicated thread runs rounds, and other threads merely wake it. It is set when the
+     * process is busy. Running rounds would then keep other threads from their own work, and would cause many small
+     * flushes.
      */
     private volatile long busyUntilNanos;
 
     /**
-     * Whether rounds are paused until {@link #resumeNanos}. This agent's sleep ends at that time, so it needs no
-     * wake-up. Both fields are guarded by the lock.
+     * Whether the next round is postponed until {@link #resumeNanos}. While it is, waking a worker does not wake the
+     * thread that runs the rounds, because that thread wakes up at that time anyway. Both fields are guarded by the
+     * lock.
      */
     private boolean pausing;
 
     private long resumeNanos;
 
     /**
-     * Measures the load: each large round advances this time by a multiple of its duration, so it runs ahead of the
-     * clock during an overload. This field and the next are used only by the thread that runs a round.
+     * A leaky-bucket measure of the load, expressed as a time. Each round with many workers advances it by
+     * {@link #OVERLOAD_DIVISOR} times the round's duration. The further it is ahead of the clock, the higher the load.
+     * This field and the next are accessed only by the thread that is running a round.
      */
     private long loadUntilNanos;
 
@@ -80,16 +88,17 @@ public final class Rounds extends AgentPool implements Agent {
     private @Nullable Thread givesTurns;
 
     /**
-     * Runs a round on the calling thread, immediately or at the end of its {@link Burst}. If that is not enabled, it
-     * only wakes this agent's own thread.
+     * The action that starts a round after work has been queued. If other threads may run rounds, it runs one on the
+     * calling thread, deferred to the end of that thread's current {@link Burst} if there is one. Otherwise it wakes
+     * the dedicated thread.
      */
     private volatile Runnable help = () -> wakeUp.run();
 
     /**
-     * Creates an instance without agents.
+     * Creates a scheduler that has no agents yet.
      *
-     * @param acceptsHelp whether other threads may run a round. If so, neither the agents nor {@code endOfRound} may
-     *     block. If not, a large round is followed by a short pause.
+     * @param acceptsHelp whether a thread that queues work may run a round itself. If true, neither the agents nor
+     *     {@code endOfRound} may block. If false, a round with many agents is followed by a short pause
      * @param onError called if {@code endOfRound} throws; later rounds still run
      */
     public Rounds(String name, Clock clock, boolean acceptsHelp, Runnable endOfRound, Consumer<Throwable> onError) {
@@ -103,8 +112,8 @@ public final class Rounds extends AgentPool implements Agent {
     }
 
     /**
-     * Adds an agent like {@link #add}, and lets a thread that {@linkplain Agent#onHelp offers to run} the agent run a
-     * whole round.
+     * Adds a worker like {@link #add}, and gives it a {@linkplain Agent#onHelp help callback}. A thread that calls that
+     * callback runs a whole round itself if possible, instead of waking the dedicated thread.
      */
     public Handle addWithHelp(Agent agent, long maxSleepNanos, Consumer<Throwable> onAgentError) {
         Handle handle = new Handle(agent, maxSleepNanos, onAgentError);
@@ -121,7 +130,10 @@ public final class Rounds extends AgentPool implements Agent {
         handle.wake(false);
     }
 
-    /** Ensures that a round follows, if possible on the calling thread. */
+    /**
+     * Ensures that the ready workers are run soon, on the calling thread if possible, and otherwise on the dedicated
+     * thread.
+     */
     void help() {
         help.run();
     }
@@ -131,7 +143,10 @@ public final class Rounds extends AgentPool implements Agent {
         return Thread.currentThread().equals(givesTurns);
     }
 
-    /** Checks whether large rounds have recently taken much of the time. Only a running agent may call this. */
+    /**
+     * Checks whether the thread is overloaded, because rounds with many workers have recently taken up a large share of
+     * its time. Only a worker that is running in a round may call this.
+     */
     public boolean isOverloaded() {
         return overloaded;
     }

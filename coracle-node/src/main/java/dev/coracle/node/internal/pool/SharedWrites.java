@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the storage writers of many nodes around one sync. In a round, every ready writer appends its batch. Then the
- * shared log is synced once, and only then do the writers report their batches as durable.
+ * Implements group commit for the nodes that share one log. In each round, every node's storage writer appends its
+ * pending batch. The log is then synced once, and only afterward are the batches reported as durable.
  */
 public final class SharedWrites {
     /**
@@ -26,12 +26,15 @@ public final class SharedWrites {
     private final Rounds rounds;
     private final Consumer<Throwable> onError;
 
-    /** The writers that have appended a batch in this round. Confined to the rounds, like the next field. */
+    /**
+     * The writers that have appended a batch and are waiting for the shared sync. This field and the next are accessed
+     * only by the thread that runs the writers.
+     */
     private final List<Writer> appended = new ArrayList<>();
 
     /**
-     * The cause of a failed sync, or null. Invariant: no write is reported as durable afterward, because a later
-     * successful sync proves nothing about earlier data.
+     * The exception from a failed sync, or null. After a failed sync, no write is ever reported as durable, because
+     * data may have been lost even if a later sync succeeds.
      */
     private @Nullable Throwable failure;
 
@@ -49,7 +52,7 @@ public final class SharedWrites {
         rounds.dispatchLaterIf(loops::isBeforeAction);
     }
 
-    /** Returns the agent that runs the rounds. */
+    /** Returns the worker that runs all storage writers and syncs the log. */
     public Rounds agent() {
         return rounds;
     }
@@ -106,7 +109,10 @@ public final class SharedWrites {
             this.loop = loop;
         }
 
-        /** Returns 0, because a writer has only one batch in a round. It wakes itself if it has more to write. */
+        /**
+         * Appends at most one batch, and returns 0 so that it is not called again before the shared sync. The storage
+         * writer wakes itself if it has more to write.
+         */
         @Override
         public int doWork(long nowNanos) {
             if (writer.maybeAppendBatch()) {

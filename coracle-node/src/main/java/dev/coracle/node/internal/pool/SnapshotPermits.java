@@ -10,24 +10,29 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits a host to two concurrent snapshot writes. Other snapshot writers wait without occupying a thread. A state
- * machine that blocks or hangs must not stop the snapshots of all groups, so a writer loses its permit as soon as it is
- * found blocked, or after ten seconds.
+ * Limits a process to two concurrent snapshot writes. Other snapshot writers wait for a permit without occupying a
+ * thread.
+ *
+ * <p>A writer loses its permit after ten seconds, or as soon as its state machine is found to be blocked. That way one
+ * hung state machine cannot prevent the snapshots of other Raft groups.
  */
 public final class SnapshotPermits {
     private static final int PERMITS = 2;
     private static final long EXPIRY_NANOS = 10_000_000_000L;
 
-    /** How often a waiting writer checks whether those with a permit are blocked. */
+    /**
+     * The interval at which a snapshot writer that is waiting for a permit checks whether the current permit holders
+     * are blocked.
+     */
     private static final long CHECK_NANOS = 50_000_000;
 
     /** The writers that hold a permit, oldest first. This field and the next are guarded by this. */
     private final List<Limited> holders = new ArrayList<>(PERMITS);
 
-    /** The writers that were refused since a permit was last returned. */
+    /** The snapshot writers that are waiting for a permit. */
     private final Set<Limited> waiting = new LinkedHashSet<>();
 
-    /** Returns an agent that runs {@code writer} while the node runs, and begins a snapshot only with a permit. */
+    /** Wraps a snapshot writer in a worker that acquires a permit before it writes each snapshot. */
     public Agent limit(SnapshotWriter writer) {
         return new Limited(writer);
     }
@@ -62,7 +67,10 @@ public final class SnapshotPermits {
         private long expiryNanos;
         private long checkedNanos;
 
-        /** The bytes written by the last check, if that found the state machine waiting; otherwise -1. */
+        /**
+         * The number of snapshot bytes that had been written at the last check, if the state machine was blocked at
+         * that time. Otherwise -1.
+         */
         private long blockedAtBytes;
 
         Limited(SnapshotWriter writer) {
@@ -77,8 +85,8 @@ public final class SnapshotPermits {
         }
 
         /**
-         * Checks whether the permit has expired, or two consecutive checks have found the state machine blocked at the
-         * same output position.
+         * Checks whether this snapshot writer must give up its permit. It must if the permit has expired, or if its
+         * state machine was blocked at two consecutive checks and wrote no snapshot data in between.
          */
         boolean losesPermit(long nowNanos) {
             if (nowNanos - expiryNanos >= 0) {
@@ -98,8 +106,8 @@ public final class SnapshotPermits {
             restNanos = Long.MAX_VALUE;
             SnapshotWork next = writer.peek();
             if (!(next instanceof SnapshotWork.Write)) {
-                // Run the writer only if it has a task. On an empty queue, it could pick up a newly arrived snapshot
-                // write without a permit.
+                // Do not run the writer if its queue is empty. A snapshot task could arrive just then, and the writer
+                // would start it without a permit.
                 return next == null ? 0 : writer.doWork(nowNanos);
             }
             if (!maybeAcquire(this, nowNanos)) {

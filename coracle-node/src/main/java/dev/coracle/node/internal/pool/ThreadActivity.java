@@ -27,7 +27,7 @@ final class ThreadActivity {
                 managed = false;
             }
         }
-        // This is only the fallback, because a stack trace may pause all threads.
+        // Fall back to a stack trace. This is the last resort, because taking one may pause all threads.
         StackTraceElement[] stack = thread.getStackTrace();
         return stack.length > 0 && stack[0].isNativeMethod();
     }

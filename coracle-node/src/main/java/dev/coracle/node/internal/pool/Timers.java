@@ -48,7 +48,10 @@ final class Timers {
         }
     }
 
-    /** Fills the gap at {@code index}, moving it up or down until {@code handle} fits there. */
+    /**
+     * Puts {@code handle} into the heap, starting at the vacant position {@code index} and sifting up or down to
+     * restore the heap order.
+     */
     private void sift(Handle handle, int index) {
         while (index > 0 && isEarlier(handle, heap.get((index - 1) / 2))) {
             put(heap.get((index - 1) / 2), index);

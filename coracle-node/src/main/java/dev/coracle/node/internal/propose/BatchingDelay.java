@@ -1,19 +1,20 @@
 package dev.coracle.node.internal.propose;
 
 /**
- * Delays a leader's proposals when more are about to arrive, so that one disk write and one message can carry them all.
- * Proposals that enter the log together are called a batch. Used only by the node's event loop.
+ * Delays a leader's proposals when more are about to arrive, so that they can share one disk write and one message.
+ * Used only by the node's event loop.
  *
- * <p>Many callers send their next command as soon as the previous one is answered. Without a delay, such callers can
- * split into groups that alternate forever, each waiting for the other's write. So new proposals wait until the
- * entries in flight are committed, and the callers of those entries have proposed again.
+ * <p>Many callers send their next command as soon as the previous one completes. Without a delay, such callers can
+ * split into two groups that alternate forever, each waiting for the other's disk write. This class merges them into
+ * one batch. It holds back new proposals until the entries in flight are committed and their callers have proposed
+ * again.
  *
- * <p>Each delay is accounted for. It costs the time that its proposals have waited, and saves a commit for each proposal
- * that has joined them after the last commit. If proposals arrive independently of the answers, it costs more than it
- * saves, at any rate. Delaying is then suspended for longer and longer periods, so that it costs almost nothing in total.
+ * <p>Delaying does not help if proposals arrive independently of responses. The class therefore compares the latency
+ * that each delay adds with the latency that it saves. If delays cost more than they save, it suspends them for
+ * increasingly long periods.
  *
- * <p>An overloaded host follows a simpler rule: proposals wait just until those in flight are committed. Most of their
- * latency is then spent in queues for the processor, and larger batches shorten those queues for all groups.
+ * <p>If the node's thread is overloaded, proposals simply wait until the entries in flight are committed. Larger
+ * batches then reduce the CPU load for all Raft groups on that thread.
  */
 public final class BatchingDelay {
     /** The longest delay of a proposal, which is about the duration of two writes to a slow disk. */
@@ -32,21 +33,21 @@ public final class BatchingDelay {
     private static final int FULL_BATCH_BYTES = 64 << 10;
 
     /**
-     * Keeps a large batch from waiting for a few slow callers. The delay can end once the number of callers that are
-     * still expected is at most the batch size divided by this number.
+     * Keeps a large batch from waiting for a few slow callers. The batch stops waiting once the number of callers that
+     * have yet to propose again is at most {@code batchSize / STRAGGLER_DIVISOR}.
      */
     private static final int STRAGGLER_DIVISOR = 8;
 
     /**
-     * Once two thirds of the expected callers have proposed again, the delay ends if no proposal arrives for this long.
-     * The remaining callers may be blocked, because the transport holds a small bundle of requests until earlier
-     * bundles have responses.
+     * Once two thirds of the callers of the previous batch have proposed again, the next batch stops waiting if no
+     * proposal arrives for this long. The remaining callers may be unable to propose, because a transport can hold back
+     * requests until earlier ones have completed.
      */
     private static final long GAP_NANOS = 100_000;
 
     /**
-     * The time that callers get to propose again after a commit, as a multiple of the commit's duration. Remote callers
-     * need a round trip, which takes about as long as a commit.
+     * How long a batch waits for the callers of the previous batch to propose again, as a multiple of the last commit's
+     * duration. A remote caller needs one network round trip, which takes about as long as a commit.
      */
     private static final int RETURN_TIME_FACTOR = 2;
 
@@ -54,14 +55,15 @@ public final class BatchingDelay {
     private static final long MIN_RETURN_NANOS = 200_000;
 
     /**
-     * Delaying is suspended once its net cost exceeds the duration of this many commits. Merging alternating groups of
-     * callers into one batch costs that much.
+     * Batching delays are suspended once the latency that they have added, minus the latency that they have saved,
+     * exceeds the duration of this many commits. This allowance covers the one-time cost of merging two alternating
+     * groups of callers into one batch.
      */
     private static final int CREDIT_COMMITS = 2;
 
     /**
-     * Caps the accumulated savings at the duration of this many commits, so that a change in the load is noticed
-     * quickly.
+     * The maximum credit that batching delays can accumulate for the latency they have saved, in commit durations. The
+     * cap ensures that delays are suspended soon after they stop paying off.
      */
     private static final int MAX_SAVED_COMMITS = 8;
 
@@ -75,8 +77,8 @@ public final class BatchingDelay {
     private int expectedCallers;
 
     /**
-     * Counts the proposals that have arrived since the last batch was allowed into the log. It serves to avoid delaying
-     * a proposal twice: if more proposals are waiting than have arrived, some are left over from that batch.
+     * The number of proposals that have arrived since the last batch was released to the log. If more proposals than
+     * this are waiting, some are left over from that batch, and are not delayed a second time.
      */
     private int arrived;
 
@@ -91,7 +93,7 @@ public final class BatchingDelay {
     /** How long the last commit took, up to {@link #MAX_WAIT_NANOS}. */
     private long commitNanos;
 
-    /** The time of the last commit or arrival. */
+    /** The time at which proposals were last committed, or a proposal last arrived. */
     private long progressNanos;
 
     /** The number of proposals that are being delayed. The delay runs from {@code waitStartNanos} to {@code waitEndNanos}. */
@@ -101,22 +103,26 @@ public final class BatchingDelay {
     private long waitEndNanos;
 
     /**
-     * The total latency that the current delay has saved its proposals, minus the latency that it has added, up to
-     * {@code countedNanos}.
+     * The net benefit of the current batching delay: the latency that it has saved, minus the latency that it has
+     * added, summed over its proposals. It is up to date as of {@code countedNanos}.
      */
     private long gainNanos;
 
     private long countedNanos;
 
-    /** The sum of the net latency savings per proposal of all delays since delaying was last suspended. */
+    /**
+     * The net latency per proposal that batching delays have saved since they were last suspended. If it becomes too
+     * negative, they are suspended again.
+     */
     private long balanceNanos;
 
     /** The total duration of all delays since delaying was last suspended. */
     private long spentNanos;
 
     /**
-     * The length of the next suspension of delaying, as a multiple of the time spent in the preceding delays. Each
-     * suspension quadruples the factor. Each delay that leaves the balance positive, or fills a batch, halves it.
+     * The length of the next suspension of batching delays, as a multiple of the time spent in delays since the last
+     * suspension. The factor is quadrupled at each suspension, and halved whenever delays have paid off or have filled
+     * a batch.
      */
     private int pauseFactor = 1;
 
@@ -126,8 +132,8 @@ public final class BatchingDelay {
     private boolean overloaded;
 
     /**
-     * Whether the host was overloaded during the current delay. Such a delay does not show whether ordinary delays are
-     * worthwhile.
+     * Whether the node's thread was overloaded during the current batching delay. Such a delay is not used to judge
+     * whether delays pay off, because it follows different rules.
      */
     private boolean metOverload;
 
@@ -188,7 +194,10 @@ public final class BatchingDelay {
         return false;
     }
 
-    /** Returns the time at which the delay ends unless something changes. */
+    /**
+     * Returns the time until which the waiting proposals should be delayed, assuming that no further proposal arrives
+     * or commits.
+     */
     private long waitEnd(int ready, int uncommitted, long nowNanos) {
         if (ready > arrived || ready >= FULL_BATCH) {
             return nowNanos;

@@ -72,8 +72,8 @@ public final class PendingProposals {
     }
 
     /**
-     * Removes the requests up to {@code index}, whose entries a leader's snapshot has replaced, and passes each to
-     * {@code skipped}.
+     * Removes the pending requests up to {@code index}, and passes each to {@code skipped}. Called when a snapshot from
+     * the leader has replaced their log entries.
      */
     void skipTo(long index, Consumer<Request.Replicated<?>> skipped) {
         Request.Replicated<?> first = current.peekFirst();
@@ -91,8 +91,8 @@ public final class PendingProposals {
     }
 
     /**
-     * Forgets the requests that have timed out. They count against no limit any more, but would keep their commands in
-     * memory for as long as the state machine hangs.
+     * Removes the requests that have timed out. Otherwise their commands would stay in memory for as long as the state
+     * machine hangs, without counting against any limit.
      */
     public void dropEnded() {
         if (size() > 0) {

@@ -10,9 +10,10 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * Counts a leader's commands against the host's budget until they are committed or replaced. The shared log keeps them on
- * the heap for that long, even if their requests have timed out. Entries from before a restart, or from an earlier leader,
- * count as well. Used only by the node's event loop.
+ * Charges a leader's uncommitted entries to the process-wide memory budget until they are committed or overwritten.
+ * They are tracked separately from requests, because the shared log keeps them in memory even after their requests have
+ * timed out. Entries from before a restart or from an earlier leader are charged too. Used only by the node's event
+ * loop.
  */
 public final class UncommittedEntries {
     /** The bytes charged to the budget for the batch of entries that ends at {@code lastIndex}. */
@@ -24,7 +25,7 @@ public final class UncommittedEntries {
     private final StoredLog log;
     private final OutstandingWrites writes;
 
-    /** The charged batches, in ascending index order. */
+    /** The batches of uncommitted entries that are charged to the memory budget, in ascending index order. */
     private final ArrayDeque<Charge> charges = new ArrayDeque<>();
 
     /** The bytes that have been reserved for the next batch. */
@@ -63,7 +64,10 @@ public final class UncommittedEntries {
         batchBytes = 0;
     }
 
-    /** Notes that the node has become the leader. All its earlier writes have finished, since they precede its vote. */
+    /**
+     * Records that this node has become the leader, so that the uncommitted entries already in its log will be charged
+     * to the budget. Those entries are all stored by now, because they were written before the node's own vote.
+     */
     public void onElected() {
         inherits = true;
     }
@@ -77,7 +81,8 @@ public final class UncommittedEntries {
             inherits = false;
             chargeStored(commit);
         }
-        // The commit index may never reach entries that another leader has replaced.
+        // Release committed batches. If the whole log is committed, release all batches, because the rest were
+        // overwritten by another leader and the commit index may never reach them.
         while (!charges.isEmpty()
                 && (charges.getFirst().lastIndex() <= commit || (writes.count() == 0 && log.lastIndex() <= commit))) {
             share.release(charges.removeFirst().bytes());
@@ -85,8 +90,8 @@ public final class UncommittedEntries {
     }
 
     /**
-     * Recomputes the charges from the stored entries after the commit index. Reading those entries needs no disk
-     * access.
+     * Recomputes the memory budget charges from the uncommitted entries in the log. This does not block on the disk,
+     * because the shared log keeps uncommitted entries in memory.
      */
     private void chargeStored(long commit) {
         while (!charges.isEmpty()) {

@@ -6,24 +6,24 @@ import dev.coracle.raft.Check;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The period in which a leader knows from its clock alone that no other node leads (thesis §6.4.1). Used only by the
- * node's event loop.
+ * A leader's lease: the period in which it knows, from its clock alone, that no other node can be leader (thesis
+ * §6.4.1). Used only by the node's event loop.
  *
- * <p>After hearing from its leader, a follower grants no vote for one election timeout by its own clock. So once a
- * quorum has answered a round of heartbeats, no other leader can be elected until an election timeout after that round
- * began. The lease uses the heartbeat rounds that confirm ReadIndex requests (thesis §6.4). The Raft core takes their
- * quorum from the current configuration, and starts no round until an entry of its term is committed.
+ * <p>After hearing from its leader, a follower grants no vote for one election timeout. So once a quorum has responded
+ * to a round of heartbeats, no other leader can be elected until an election timeout after that round began. The lease
+ * is based on the heartbeat rounds that confirm ReadIndex requests (thesis §6.4). Those start only after the leader has
+ * committed an entry of its term.
  *
- * <p>The lease is shorter than an election timeout for two reasons. One tick is subtracted, since a follower's first
- * tick may come at once. Only three quarters of the rest count, since a follower's clock may run up to a third faster
- * than the leader's.
+ * <p>The lease lasts for three quarters of (election timeout minus one tick). The tick is subtracted because a
+ * follower's first tick may come immediately. The factor allows a follower's clock to run up to a third faster than the
+ * leader's.
  *
- * <p>Followers do vote for the target of a leadership transfer (thesis §3.10). The transfer message may arrive at any
- * time, so sending it ends the lease for the rest of the term. A configuration change suspends the lease until a quorum
- * of the new configuration answers a round.
+ * <p>Starting a leadership transfer ends the lease for the rest of the term, because followers vote for the transfer's
+ * target at any time (thesis §3.10). A configuration change suspends the lease until a quorum of the new configuration
+ * has responded.
  *
- * <p>With fast failover, a leader holds a lease only while reads ask for one. At other times it marks its heartbeats
- * with a {@link LeaseWaiver}, which tells followers that no lease depends on them.
+ * <p>With fast failover, a leader maintains a lease only while lease reads keep arriving. At other times it adds a
+ * {@link LeaseWaiver} to its heartbeats, which allows followers to vote early.
  */
 public final class LeaderLease {
     private final @Nullable Clock clock;
@@ -47,12 +47,11 @@ public final class LeaderLease {
     private boolean demanded;
 
     /**
-     * The last time at which this leader sent a waiver: a heartbeat that tells a follower that no lease depends on it.
-     * Used only to check the invariant below, and valid only if {@link #waived} is true.
+     * The last time at which this leader sent a lease waiver, which is a heartbeat flag that allows the follower to
+     * vote early. Valid only if {@link #waived} is true.
      *
-     * <p>Invariant: no waiver is sent from the start of a lease's heartbeat round until that lease ends. A follower's
-     * reply to any heartbeat in that period may count towards the lease's quorum. But a follower that has received a
-     * waiver may vote early, which would break the lease.
+     * <p>The field is used only to assert that no waiver is sent between the start of a lease's heartbeat round and the
+     * end of that lease. Otherwise a follower could count toward the lease's quorum and still vote early.
      */
     private long waivedNanos;
 
@@ -76,8 +75,8 @@ public final class LeaderLease {
     }
 
     /**
-     * Records that a read has asked for the lease. If {@code fastFailover} is set, the leader holds a lease only while
-     * reads keep asking. The reason is that followers must wait out the lease before they replace a crashed leader.
+     * Records that a read wants to use the lease. With {@code fastFailover}, the leader maintains a lease only while
+     * such reads keep arriving, because a lease delays the election after a crash.
      */
     void demand() {
         demanded = true;
@@ -93,11 +92,11 @@ public final class LeaderLease {
     }
 
     /**
-     * Decides whether the next heartbeat tells followers that no lease depends on them, so that they can vote early if
-     * this leader dies. Such a heartbeat is sent only with {@code fastFailover}, and only when every lease has expired.
+     * Decides whether the next heartbeat carries a lease waiver, which allows followers to vote early if this leader
+     * crashes. Waivers are sent only with {@code fastFailover}, and only once every lease has certainly expired.
      *
-     * <p>That is certain two lease lengths after a read last asked for the lease. A lease can start up to one lease
-     * length after that read, and then lasts for one more.
+     * <p>That is the case two lease durations after the last lease read. A lease can start up to one duration after
+     * such a read, and then lasts for another.
      */
     public boolean maybeWaive() {
         long nowNanos = now();

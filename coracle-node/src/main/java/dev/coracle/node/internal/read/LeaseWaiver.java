@@ -5,11 +5,11 @@ import dev.coracle.raft.Message;
 import java.util.Arrays;
 
 /**
- * A mark on a heartbeat, by which the leader declares that it will not base a {@link LeaderLease} on the reply. If the
- * leader dies, the follower may then vote without waiting for an election timeout.
+ * A flag on a heartbeat by which the leader promises not to use that heartbeat to obtain a {@link LeaderLease}. If the
+ * leader then crashes, the follower may vote without waiting for the election timeout.
  *
- * <p>The mark is an extra byte in the heartbeat's context, so it always arrives together with its heartbeat. A follower
- * without support for the mark just copies it into the reply, with the rest of the context.
+ * <p>The flag is an extra byte in the heartbeat's context. A follower that does not support it simply echoes it in its
+ * response, along with the rest of the context.
  */
 public final class LeaseWaiver {
     private static final byte MARK = 'W';

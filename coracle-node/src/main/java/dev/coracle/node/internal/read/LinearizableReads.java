@@ -184,9 +184,8 @@ public final class LinearizableReads {
         PendingReads.Batch answered = pending.answered(state.context());
         if (answered != null) {
             if (answered.leaderTerm() != 0 && answered.leaderTerm() == leadingTermNow()) {
-                // The answer may renew the lease only if a quorum confirmed this node's own leadership. That is so
-                // here: this node made the request as leader, and still leads in the same term. A node cannot become
-                // leader twice in one term, so this node has led the whole time.
+                // Renew the lease only if this node sent the request as leader, and is still leader in the same term.
+                // It has then been leader the whole time, so the quorum has confirmed its own leadership.
                 lease.confirmed(answered.leaderTerm(), answered.askedNanos());
             }
             if (!answered.reads().isEmpty()) {

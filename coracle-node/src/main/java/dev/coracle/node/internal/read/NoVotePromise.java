@@ -24,8 +24,9 @@ public final class NoVotePromise {
     private long promisedAtTick;
 
     /**
-     * The last tick at which a leader's lease may have come to depend on this node. Each heartbeat without a
-     * {@link LeaseWaiver} sets it. So does a restart, since such a heartbeat may have arrived just before.
+     * The last tick at which this node received a heartbeat that the leader may have used for a read lease, that is,
+     * one without a {@link LeaseWaiver}. A restart counts as such a heartbeat, because one may have arrived just before
+     * the node went down.
      */
     private long leasedAtTick;
 
@@ -73,9 +74,13 @@ public final class NoVotePromise {
     }
 
     /**
-     * Lets this node vote at once, without waiting for the election timeout, if no leader lease can depend on its not
-     * voting. Returns whether it did. There are two conditions. A heartbeat of this term carried a {@link LeaseWaiver},
-     * by which the leader renounces its lease. And no heartbeat without a waiver has arrived for one election timeout.
+     * Allows this node to vote immediately if the leader cannot be holding a read lease, and returns true in that case.
+     * Two conditions must both hold:
+     *
+     * <ul>
+     *   <li>A heartbeat of the current term carried a {@link LeaseWaiver}, by which the leader gives up its lease.
+     *   <li>No heartbeat without a waiver has arrived for one election timeout.
+     * </ul>
      */
     public boolean maybeRelease() {
         boolean free = waivedTerm == core.term() && ticks.now() - leasedAtTick >= electionTicks;

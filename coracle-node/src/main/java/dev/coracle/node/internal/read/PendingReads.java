@@ -88,9 +88,8 @@ final class PendingReads {
     }
 
     /**
-     * Tells whether a recent ReadIndex request will renew the lease once it is answered. Only the newest unanswered
-     * request is checked. It must have been made at or after {@code nanos}, and be able to renew the lease of
-     * {@code leaderTerm}.
+     * Checks whether the newest unanswered ReadIndex request will renew the leader's lease when it is answered. The
+     * request must have been made at or after {@code nanos}, by this node as the leader of {@code leaderTerm}.
      */
     boolean hasLeaderRoundSince(long leaderTerm, long nanos) {
         Batch last = asked.peekLast();

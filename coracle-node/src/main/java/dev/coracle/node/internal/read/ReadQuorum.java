@@ -5,17 +5,17 @@ import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Message;
 
 /**
- * Lets a busy leader confirm reads with heartbeats to only a minimal majority: the voters that responded first to its
- * last broadcast heartbeat. To the Raft core, the omitted heartbeats look lost. If one of those voters fails, the next
- * periodic heartbeat confirms the reads and selects a new majority. Used only by the node's event loop.
+ * Reduces the heartbeats that a busy leader sends to confirm reads. They go only to a minimal majority, consisting of
+ * the voters that responded fastest to the last heartbeat broadcast. If one of those voters fails, the next periodic
+ * heartbeat goes to all members, confirms the reads, and selects a new majority. Used only by the node's event loop.
  */
 public final class ReadQuorum {
     private final long id;
     private final NodeState nodeState;
 
     /**
-     * The voters of {@link #configuration} that responded first. Only the first {@link #answered} elements are valid.
-     * The full array forms a majority together with this node.
+     * The voters that responded fastest to the last heartbeat broadcast. The array has just enough elements to form a
+     * majority together with this node. Only the first {@link #answered} elements have been filled so far.
      */
     private long[] quickest = {};
 
@@ -29,8 +29,8 @@ public final class ReadQuorum {
     }
 
     /**
-     * Sets whether the next heartbeats go only to a minimal majority. The value must be false if they may be periodic
-     * heartbeats.
+     * Sets whether the next heartbeats are sent only to a minimal majority of the voters. Pass true only for heartbeats
+     * that confirm reads, because periodic heartbeats must reach every member.
      */
     public void askOnlyQuorum(boolean value) {
         onlyQuorum = value;

@@ -6,9 +6,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A timing wheel that holds unfinished requests by deadline. Each bucket is a linked list for one slice of time, and is
- * reused in every revolution. Adding and removing take constant time and allocate only a bucket that is new. A deadline is noticed at
- * most one slice late.
+ * A hashed timing wheel that tracks the deadlines of unfinished requests. Each bucket is a linked list for one slice of
+ * time. Adding and removing a request take constant time, and allocate nothing once the bucket exists. A request
+ * expires at most one slice after its deadline.
  */
 final class DeadlineWheel {
     private static final int BUCKETS = 1024;
@@ -21,8 +21,8 @@ final class DeadlineWheel {
     private int size;
 
     /**
-     * A lower bound on the deadlines of all requests in the wheel. It avoids scanning the buckets when the wheel is
-     * often empty.
+     * A lower bound on the deadlines of all requests in the wheel. The buckets need not be scanned until this time is
+     * near.
      */
     private long earliestNanos;
 

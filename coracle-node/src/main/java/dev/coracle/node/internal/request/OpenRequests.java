@@ -23,8 +23,8 @@ public final class OpenRequests {
     private final Consumer<Request<?>> expire = this::expire;
 
     /**
-     * All tracked requests, ordered by deadline. A request stays here until {@link #forget} is called for it. This is
-     * the only timeout for a request that never gets an answer.
+     * All tracked requests, indexed by deadline. A request stays here until {@link #forget} is called for it, which
+     * guarantees that it times out if nothing else completes it.
      */
     private final DeadlineWheel wheel;
 

@@ -91,9 +91,9 @@ public abstract class Request<T extends @Nullable Object> {
     }
 
     /**
-     * Marks the request as unfinished again after its reply threw {@link OutOfMemoryError}, because the caller may not
-     * have been notified. The error stops the node. A stopped node keeps trying to fail its unfinished requests, so the
-     * caller still gets an answer.
+     * Marks the request as unfinished again after its reply callback threw {@link OutOfMemoryError}, because the caller
+     * may not have been notified. The error stops the node, which then fails all unfinished requests, including this
+     * one.
      */
     private OutOfMemoryError reopened(OutOfMemoryError error) {
         open = true;

@@ -50,7 +50,8 @@ public final class RequestQueue {
         try {
             queued = queue.offer(request);
         } finally {
-            // The queue allocates when it grows, so it may throw.
+            // Release the reserved bytes if the request was not queued, which includes an OutOfMemoryError while the
+            // queue grows.
             if (!queued) {
                 release(request.sizeBytes);
             }

@@ -39,14 +39,14 @@ public final class Compaction {
     private boolean hasNewSnapshot;
 
     /**
-     * Whether the last compaction kept extra entries that a follower or a disk read in progress still needed. If so,
-     * compaction is retried later.
+     * Whether the last compaction kept extra entries because a follower or an ongoing disk read still needed them. If
+     * so, compaction is retried later.
      */
     private boolean retainsForFollowers;
 
     /**
-     * The number of log bytes that could be retained at the last compaction. Once that limit has halved, the log is
-     * compacted again without a new snapshot.
+     * The limit on the size of retained log entries that applied at the last compaction. The limit shrinks as the disk
+     * fills up. When it has fallen to half this value, the log is compacted again without waiting for a new snapshot.
      */
     private long allowedBytes;
 
@@ -114,9 +114,9 @@ public final class Compaction {
     }
 
     /**
-     * Frees the host's entry cache for entries that will be needed soon. A log that has not grown for an election
-     * timeout caches no entries, since a follower or state machine that still lacks them is slow anyway. Called at each
-     * tick.
+     * Evicts this node's cached log entries that are no longer useful, to free shared cache memory for other Raft
+     * groups. If the log has not grown for an election timeout, all entries are evicted, because a follower or state
+     * machine that still needs them is slow anyway. Called at each tick.
      */
     public void shrinkCache(long applied) {
         if (log.lastIndex() != seenLastIndex) {
@@ -139,8 +139,8 @@ public final class Compaction {
      * the event loop.
      */
     public void compact() {
-        // Retry compaction in every tick while the log is growing, since it may fill the disk. Otherwise once per
-        // election timeout is enough.
+        // If entries were kept for lagging followers, retry compaction at every tick while the log is growing, because
+        // it may fill the disk. While the log is not growing, retry once per election timeout.
         int pauseTicks = log.lastIndex() == checkedLastIndex ? settings.electionTicks : 1;
         boolean needsSpace = allowedBytes > 0 && allowance.beforeSnapshot() <= allowedBytes / 2;
         if (!hasNewSnapshot && !needsSpace && (!retainsForFollowers || ticks.now() - checkedAtTick < pauseTicks)) {
@@ -149,10 +149,10 @@ public final class Compaction {
         long end = log.snapshotMetadata().index() + 1;
         long first = firstForCatchUp();
         Status status = core.status();
-        // A follower that was sent a snapshot has entries kept for it until it has caught up, that is, until it needs
-        // no entry before "first". Test for that only right after a new snapshot, when "first" has just advanced. Later
-        // a follower could pass the old "first" while still far behind. The next compaction would then discard entries
-        // that it needs.
+        // The leader keeps entries for a follower that was sent a snapshot until the follower has reached "first".
+        // Check for that only right after a new snapshot, when "first" is recent. At other times the follower could
+        // reach an outdated "first" while still far behind, and the next compaction would discard entries that it
+        // needs.
         receivers.update(status, hasNewSnapshot ? first : Long.MAX_VALUE);
         long needed = firstNeeded.getAsLong();
         long kept = needed < first && store.spareBytes() > 0 ? Math.max(needed, log.firstIndex()) : first;
@@ -192,8 +192,8 @@ public final class Compaction {
             mayLack = receiver.needed;
             lacks = receiver.needed;
         }
-        // Do not let a lagging peer fill the disk: the entries kept for it may take only as much space as is still
-        // free. The groups of a host share that space.
+        // Limit the entries kept for a lagging peer to the free disk space, so that they cannot fill the disk. If
+        // several Raft groups share the disk, use only a quarter of the free space.
         bytes = Math.min(bytes, store.spareBytes() / (settings.budgets == null ? 1 : 4));
         long low = Math.max(mayLack, log.firstIndex());
         if (bytes <= 0 || low >= kept || low > lacks) {

@@ -4,18 +4,21 @@ import dev.coracle.node.internal.base.NodeSettings;
 import java.util.function.LongSupplier;
 
 /**
- * Decides how many bytes of log entries a node keeps before and after its latest snapshot. The limit is
- * {@code snapshotBytes}, but its default shrinks with the free space on a host's disk, so that the logs of many groups
- * cannot fill the disk. Used only by the node's event loop.
+ * Computes how many bytes of log entries a node keeps before and after its latest snapshot. Each limit is normally
+ * {@code snapshotBytes}. If many Raft groups share the disk and that setting has its default value, the limits shrink
+ * with the free disk space, so that the logs cannot fill the disk. Used only by the node's event loop.
  */
 public final class LogAllowance {
     /**
-     * Each limit is the free space divided by this number. With 256 groups and two limits each (before and after the
-     * snapshot), all logs together use at most the free space.
+     * The free disk space is divided by this number to get a Raft group's log size limit. The limit applies once before
+     * and once after the group's snapshot, so the logs of 256 groups together fit into the free space.
      */
     private static final int SPARE_DIVISOR = 512;
 
-    /** The minimum size of log entries that justifies taking a snapshot, or keeping the file that holds them. */
+    /**
+     * The smallest useful log size limit. A snapshot is never triggered by less log data than this. If the computed
+     * limit is smaller, no entries are kept before the snapshot.
+     */
     private static final long MIN_BYTES = 64 << 10;
 
     private final long maxBytes;
@@ -45,7 +48,7 @@ public final class LogAllowance {
         return bytes;
     }
 
-    /** Returns how many bytes of entries justify the next snapshot. */
+    /** Returns the size in bytes of the entries since the last snapshot at which the next snapshot is due. */
     long afterSnapshot() {
         return bytes == 0 ? MIN_BYTES : bytes;
     }

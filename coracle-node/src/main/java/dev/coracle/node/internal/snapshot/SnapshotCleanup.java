@@ -20,10 +20,9 @@ import org.jspecify.annotations.Nullable;
  * Decides which stored snapshots to delete: old ones, and those that were stored but never used. Used only by the
  * node's event loop.
  *
- * <p>Invariant: the Raft core sees an {@code InstallSnapshot} message only if its snapshot is in the store and is not
- * being deleted. This needs care when the same snapshot is received twice. If the core ignores the first message, the
- * snapshot is deleted, although the second message needs the same data. So the second message waits here until a
- * cleanup task has checked that the data still exists.
+ * <p>This class also ensures that the Raft core receives an {@code InstallSnapshot} message only if the snapshot's data
+ * still exists. If the same snapshot arrives twice and the core ignores the first message, the data may be deleted as
+ * unused. The second message is therefore held back until a cleanup task has confirmed that the data exists.
  */
 public final class SnapshotCleanup {
     private enum Presence {
@@ -46,9 +45,8 @@ public final class SnapshotCleanup {
     private final Set<EntryId> stored = new LinkedHashSet<>();
 
     /**
-     * Tells the next cleanup which old snapshots to delete, or is null if none need deleting. This is the newest
-     * snapshot that the node relies on. Older snapshots are deleted until only {@code keptSnapshots} remain, counting
-     * this one.
+     * The newest snapshot that the node uses, if older snapshots need to be purged, and otherwise null. The next
+     * cleanup deletes older snapshots until only {@code keptSnapshots} remain, including this one.
      */
     private @Nullable EntryId purgeUpTo;
 
@@ -74,9 +72,9 @@ public final class SnapshotCleanup {
      */
     public void recover(SnapshotStore store, long group, StoredLog log) throws StorageException {
         if (log.wasEmpty()) {
-            // The log has no hard state, so this node looks new. If it has a snapshot, the log may have been lost, and
-            // the snapshot may be the only remaining copy of the data. Delete nothing. Only the node's owner can
-            // know that it is really new, and delete a snapshot that arrived before the first hard state was stored.
+            // Delete nothing if the log is empty. The log may have been lost, in which case a stored snapshot may be
+            // the only remaining copy of the data. Only the code that creates this node can know that the node is
+            // really new, and delete such a snapshot safely.
             return;
         }
         for (EntryId id : store.list(group)) {

@@ -133,10 +133,11 @@ public final class SnapshotCoordinator {
 
     /** Completes a snapshot of this node once its metadata is durable in the log. */
     public void onRecorded(SnapshotMetadata snapshot) {
-        // The snapshot is ignored if a newer one from the leader was recorded in the meantime.
+        // Do not compact the log for this snapshot if a newer snapshot from the leader has been recorded in the
+        // meantime.
         if (log.advanceSnapshot(snapshot)) {
-            // Estimate the size of the state. The state machine's own snapshot files may be counted in writtenBytes()
-            // as well as in snapshotFileBytes(), so take the larger value rather than the sum.
+            // Estimate the size of the state. Take the larger value rather than the sum, because both values may
+            // include the state machine's own snapshot files.
             compaction.snapshotAdvanced(Math.max(schedule.writtenBytes(), stateMachine.snapshotFileBytes()));
         }
         cleanup.onInUse(snapshot.id());
@@ -158,16 +159,19 @@ public final class SnapshotCoordinator {
         cleanup.onRecorded(snapshot.id());
     }
 
-    /** Allows older snapshots to be deleted, now that the state machine has restored this snapshot of {@code bytes}. */
+    /**
+     * Records that the state machine has restored the given snapshot, whose size is {@code bytes}. Older snapshots may
+     * now be deleted.
+     */
     public void onRestored(SnapshotMetadata snapshot, long bytes) {
         schedule.onRestored(snapshot, bytes);
         cleanup.onInUse(snapshot.id());
     }
 
     /**
-     * Tells whether a snapshot may be sent to a follower. A follower ignores a snapshot whose configuration does not
-     * include it, and would wait forever. In that case the transfer is reported as failed, and a new snapshot is
-     * scheduled.
+     * Checks whether a snapshot may be sent to a follower. It may not if the snapshot's configuration does not include
+     * the follower, because the follower would ignore it. In that case this method reports the transfer as failed, and
+     * schedules a new snapshot.
      */
     public boolean approveTransfer(Message.InstallSnapshot install) {
         if (!install.snapshot().metadata().confState().contains(install.to())) {
@@ -184,8 +188,8 @@ public final class SnapshotCoordinator {
      * free some.
      */
     public void replaceIfStoreNeedsRoom() {
-        // Skip a new member that has stored a leader's snapshot but not installed it. Such a member has no state from
-        // which to take a replacement.
+        // Do nothing if no entry has been applied yet, because there is no state to take a snapshot of. That happens on
+        // a new member that has received a snapshot but not installed it.
         if (snapshotStore.takeDemandForRoom(group) && applier.lastIndex() > 0) {
             schedule.forceReplacement();
         }

@@ -13,8 +13,8 @@ import java.util.List;
  */
 public final class SnapshotSchedule {
     /**
-     * The size up to which a snapshot is cheap. After such a snapshot, the next one is not postponed by the setting
-     * {@code snapshotGrowthPercent}.
+     * The maximum size of a snapshot that counts as small. The {@code snapshotGrowthPercent} setting, which makes
+     * snapshots less frequent, applies only to larger snapshots.
      */
     static final long SMALL_BYTES = 4 << 20;
 
@@ -25,14 +25,17 @@ public final class SnapshotSchedule {
     private static final long HOSTED_ENTRIES = 5_000;
 
     /**
-     * The time after a snapshot before a host's lower snapshot thresholds apply. Without this delay, a busy group would
-     * write dozens of snapshots per second.
+     * The minimum time between snapshots that are triggered by the lower thresholds for Raft groups that share a
+     * process. Without this minimum, a busy group would write dozens of snapshots per second.
      */
     private static final long HOSTED_PAUSE_NANOS = 1_000_000_000;
 
     private final long everyEntries;
 
-    /** The limit that replaces {@link #everyEntries} once {@link #HOSTED_PAUSE_NANOS} have passed since a snapshot. */
+    /**
+     * The number of entries that triggers a snapshot once the previous snapshot is {@link #HOSTED_PAUSE_NANOS} old.
+     * Until then, {@link #everyEntries} applies.
+     */
     private final long entriesAfterPause;
 
     private final long everyBytes;
@@ -42,9 +45,9 @@ public final class SnapshotSchedule {
     private final boolean checkpoints;
 
     /**
-     * Whether the setting {@code snapshotEntries} takes priority over {@code snapshotGrowthPercent}. If so, a snapshot
-     * is due after that many entries, however little the log has grown. This is the case if the application set
-     * {@code snapshotEntries} but not the percentage. {@code exactBytes} is the same flag for {@code snapshotBytes}.
+     * Whether a snapshot is due as soon as {@code snapshotEntries} entries have been applied, regardless of
+     * {@code snapshotGrowthPercent}. This is true if the application set {@code snapshotEntries} but not the
+     * percentage. {@code exactBytes} is the corresponding flag for {@code snapshotBytes}.
      */
     private final boolean exactEntries;
 
@@ -71,8 +74,8 @@ public final class SnapshotSchedule {
     private boolean intervalStarted;
 
     /**
-     * The bytes that were written for the newest snapshot, or 0 if that is not known. For a restored snapshot this is its
-     * size, unless it is a checkpoint.
+     * The size in bytes of the newest snapshot, or 0 if it is unknown. It is unknown for a restored checkpoint, whose
+     * data is in the state machine's own files.
      */
     private long writtenBytes;
 
@@ -140,7 +143,8 @@ public final class SnapshotSchedule {
         boolean intervalElapsed = everyNanos > 0 && entriesSince > 0 && nowNanos - sinceNanos >= everyNanos;
         boolean pauseOver = nowNanos - sinceNanos >= HOSTED_PAUSE_NANOS;
         long entries = pauseOver ? entriesAfterPause : everyEntries;
-        // Until the entries are as large as the last snapshot, another one would save no space.
+        // Do not let low disk space trigger a snapshot until the new entries are as large as the last snapshot, because
+        // it would not save any space before then.
         long bytes = pauseOver ? Math.min(everyBytes, Math.max(allowance.afterSnapshot(), writtenBytes)) : everyBytes;
         boolean limitReached = (entriesSince >= entries && (exactEntries || hasGrown()))
                 || (bytesSince >= bytes && (exactBytes || hasGrown()));
@@ -153,8 +157,9 @@ public final class SnapshotSchedule {
     }
 
     /**
-     * Schedules a check that the newest snapshot is still readable, because sending it has failed. Most failures are
-     * the receiver's fault, so all failures within one election timeout share one check.
+     * Schedules a check that the newest snapshot is still readable, because sending it to a follower has failed. The
+     * check is delayed by one election timeout and covers all failures in that time, because most failures are caused
+     * by the receiver rather than by a damaged snapshot.
      */
     public void onTransferFailed(long nowNanos) {
         if (!transferFailed && !underWay) {

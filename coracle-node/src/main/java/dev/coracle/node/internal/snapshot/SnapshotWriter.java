@@ -39,7 +39,10 @@ public final class SnapshotWriter extends ApplicationAgent {
     private final SpscAtomicArrayQueue<SnapshotWork.Result> finished;
     private final Runnable wakeLoop;
 
-    /** The value for {@link #bytesWhileInApplication}. It changes on every write, so it uses cheap opaque access. */
+    /**
+     * The number of snapshot bytes written so far while the state machine's own code is running, and otherwise -1. It
+     * uses opaque rather than volatile access, because it changes on every write.
+     */
     private final AtomicLong applicationBytes = new AtomicLong(-1);
 
     public SnapshotWriter(
@@ -69,8 +72,9 @@ public final class SnapshotWriter extends ApplicationAgent {
     }
 
     /**
-     * While the state machine's {@code writeTo} runs its own code, returns how many bytes it has written. Returns -1 at all other
-     * times, also while it waits for the disk. Any thread may call this.
+     * Returns the number of snapshot bytes written so far, if the state machine's {@code writeTo} method is currently
+     * running its own code. Returns -1 if no snapshot is being written, or if that method is waiting for the disk. Any
+     * thread may call this.
      */
     public long bytesWhileInApplication() {
         return applicationBytes.getOpaque();

@@ -9,12 +9,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds committed entries, in log order, until they may be applied. A configuration change waits until a commit index
- * that covers it is on disk, and later entries wait with it. Used only by the node's event loop.
+ * Holds committed entries, in log order, until they may be applied. A configuration change, and all later entries, wait
+ * until a commit index that covers the change is durable. Used only by the node's event loop.
  *
- * <p>Invariant: once a configuration has taken effect on a node, a restart never goes back to an older one. An older
- * configuration may need removed members for its quorum. If the operator has discarded their disks, the node would wait
- * for them forever.
+ * <p>This ensures that a restart never reverts the node to an older configuration. An older configuration may need
+ * removed members for its quorum, so the node could wait forever for members that no longer exist.
  */
 public final class CommittedEntries {
     private final OutstandingWrites writes;

@@ -14,12 +14,12 @@ import java.util.Map;
 import java.util.function.LongConsumer;
 
 /**
- * Charges the entries that the {@link StoredLog} returns to the host's memory budgets. Entries for the state machine
- * count until they are applied, and entries read from disk for a follower count until it acknowledges them. Used only
- * by the node's event loop.
+ * Charges the entries that the Raft core reads from the {@link StoredLog} to the process-wide memory budgets. Entries
+ * for the state machine are charged until they are applied. Entries read from disk for a follower are charged until the
+ * follower acknowledges them. Used only by the node's event loop.
  *
- * <p>If a budget is exhausted, the log tells the Raft core that the entries are being fetched. Invariant: each such
- * request stays in {@link #refused} until {@link #retry} makes the core request the entries again.
+ * <p>If a budget is exhausted, the read is deferred, and the Raft core is told that the entries are being loaded
+ * asynchronously. The read stays in {@link #refused} until {@link #retry} makes the core repeat it.
  */
 public final class LentEntries {
     /** The minimum size of a disk read, so that a tight budget does not cause one read per entry. */
@@ -31,14 +31,15 @@ public final class LentEntries {
     private final long largestEntryBytes;
     private final int electionTicks;
 
-    // The entries charged for the state machine and for followers, each oldest first.
+    // The batches of entries that are currently charged to a memory budget, oldest first. "applying" holds those for
+    // the state machine, and "sent" those for followers.
     private final ArrayDeque<Page> applying = new ArrayDeque<>();
     private final ArrayDeque<Page> sent = new ArrayDeque<>();
 
     /** The Raft core's requests for entries that were refused because the budget was exhausted, by receiver. */
     private final Map<Long, EntryFetch> refused = new LinkedHashMap<>();
 
-    /** Whether this node has released anything since the last retry. */
+    /** Whether this node has released any budgeted memory since it last retried the deferred reads. */
     private boolean released;
 
     private long tick;
@@ -54,8 +55,8 @@ public final class LentEntries {
     }
 
     /**
-     * Returns the maximum number of bytes to take from the cache in one request. Half of the available budget is left
-     * for the entries' overhead.
+     * Returns the maximum size of the entries that one read may return from the cache. A read for the state machine is
+     * limited to half of the available memory budget, to allow for the per-entry object overhead.
      */
     long cachedBytes(EntryFetch fetch, long maxSize) {
         return fetch.to() == RawNode.APPLY_THREAD ? Math.min(maxSize, shares.applying.room() / 2) : maxSize;
@@ -132,8 +133,9 @@ public final class LentEntries {
     }
 
     /**
-     * Releases the budget of entries that a follower has acknowledged. A rejection releases all of the follower's
-     * entries, because the Raft core requests them again.
+     * Releases the memory budget of the entries that a follower has acknowledged in this message. If the message is a
+     * rejection, the budget of all entries sent to that follower is released, because the Raft core will read them
+     * again.
      */
     public void received(Message message) {
         if (!sent.isEmpty() && message instanceof Message.AppendReply reply) {

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutstandingWrites {
     /**
-     * Multiplies the timeout after which the disk counts as hung, while a write waits for the log's background work to
-     * free space.
+     * The factor by which the hung-disk timeout is extended while the log store is making progress in freeing disk
+     * space.
      */
     private static final int ROOM_PATIENCE = 5;
 
@@ -77,7 +77,10 @@ public final class OutstandingWrites {
     /** The tick at which a write last finished, or at which a write was submitted to an idle storage writer. */
     private long lastProgressTick;
 
-    /** The log's last known progress in freeing space, and the tick at which that value last changed. */
+    /**
+     * The last value of {@code LogStore.progressTowardsRoom()}, a counter that increases while the log store frees disk
+     * space, and the tick at which it last changed.
+     */
     private long roomProgress;
 
     private long roomProgressTick;
@@ -120,11 +123,11 @@ public final class OutstandingWrites {
     }
 
     /**
-     * Tells whether writes are outstanding and none has finished for two election timeouts. This counts ticks rather
-     * than time, so that a paused process does not blame its disk.
+     * Checks whether the disk seems to hang, because writes are outstanding and none has finished for two election
+     * timeouts. The time is counted in ticks, so that a pause of the process is not mistaken for a hung disk.
      *
-     * <p>The limit is longer while the log is visibly making room. Hosts under the same load all wait at once, and would
-     * otherwise all give up their leaderships.
+     * <p>The timeout is longer while the log store is making progress in freeing disk space. Equally loaded hosts tend
+     * to run out of space together, and their leaders would otherwise all step down at the same time.
      */
     public boolean diskHangs() {
         boolean makesRoom = roomProgress != 0 && ticks.now() - roomProgressTick <= hangTicks;
@@ -147,13 +150,13 @@ public final class OutstandingWrites {
     }
 
     /**
-     * Postpones a write if it changes nothing but the commit index.
+     * Postpones a disk write if it changes only the commit index.
      *
-     * <p>A write may carry messages from the Raft core, which must wait until everything written so far is durable.
-     * Postponing the write releases its messages at once. So a write with messages is postponed only if all earlier
-     * writes are already durable.
+     * <p>A write may have response messages attached, which must not be sent until all earlier writes are durable. The
+     * responses of a postponed write are sent immediately, so such a write is postponed only if all earlier writes are
+     * already durable.
      *
-     * @return true if the write was postponed; the caller then treats it as finished
+     * @return true if the write was postponed, in which case the caller treats it as finished
      */
     public boolean maybePostpone(Message.StorageAppend append) {
         HardState next = append.hardState();

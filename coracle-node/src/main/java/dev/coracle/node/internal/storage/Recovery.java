@@ -72,12 +72,12 @@ public final class Recovery {
     }
 
     /**
-     * Returns the stored commit index, or the index of the second-to-last configuration change if that is higher. A
-     * leader appends a change only after the previous one is committed, so each change proves the commit of its
-     * predecessor.
+     * Returns the stored commit index, or the index of the log's second-to-last configuration change if that is higher.
+     * That change must be committed, because a leader appends a change only after the previous one is committed.
      *
-     * <p>Without this, a node that crashed before writing its commit index could count votes by a configuration that is
-     * two changes old, whose majorities need not overlap with the current ones.
+     * <p>Otherwise a node that crashed before storing its commit index could hold an election under a configuration
+     * that is two changes old. That is unsafe, because a majority of that configuration need not overlap with a
+     * majority of the current one.
      */
     private static long provenCommit(NodeSettings settings, LogStore log, long stored, long lastIndex)
             throws StorageException {

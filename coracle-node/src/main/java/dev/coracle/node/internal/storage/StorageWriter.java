@@ -45,8 +45,8 @@ public final class StorageWriter extends NodeAgent {
     private final Queue<WriteWork> finished;
 
     /**
-     * The index up to which log entries may be deleted. It is not passed through the write queue, because that queue is
-     * blocked when the disk is full, which is just when deleting matters most.
+     * The index up to which log entries may be deleted. It bypasses the write queue, because that queue is blocked when
+     * the disk is full, and entries must be deleted to unblock it.
      */
     private final AtomicLong releasableIndex;
 
@@ -63,7 +63,7 @@ public final class StorageWriter extends NodeAgent {
     private boolean mustSync;
     private boolean mustSyncCommit;
 
-    /** Whether the log has refused the next write. */
+    /** Whether the next write is waiting because the log is out of disk space. */
     private boolean waitsForRoom;
 
     public StorageWriter(
@@ -101,8 +101,8 @@ public final class StorageWriter extends NodeAgent {
     }
 
     /**
-     * Appends the queued writes without a sync. If it returns true, the caller must call {@link #finishBatch} next. A failure
-     * stops the node.
+     * Appends the queued writes to the log without syncing, and returns true if there were any. In that case the caller
+     * must sync if necessary, and then call {@link #finishBatch}. A storage failure stops the node.
      */
     public boolean maybeAppendBatch() {
         waitsForRoom = false;
@@ -131,9 +131,11 @@ public final class StorageWriter extends NodeAgent {
     }
 
     /**
-     * Reports the appended batch as written. The caller has done the sync that it needs, and wakes the event loop afterwards.
+     * Reports the appended batch of writes to the event loop as finished. The caller must sync the log beforehand if
+     * necessary, and wake the event loop afterward.
      *
-     * @param syncFailure if not null, it stops the node, and nothing is reported
+     * @param syncFailure the exception from the sync, or null if it succeeded. If it is not null, the node is stopped
+     *     and the batch is not reported
      */
     public void finishBatch(@Nullable Throwable syncFailure) {
         if (syncFailure != null) {
@@ -153,7 +155,7 @@ public final class StorageWriter extends NodeAgent {
         }
     }
 
-    /** Appends the next batch, and tells whether there is one. */
+    /** Appends the next batch of queued writes to the log, and returns false if nothing was appended. */
     private boolean append() throws StorageException {
         long upTo = releasableIndex.get();
         if (upTo > released) {

@@ -70,9 +70,9 @@ public final class StoredLog implements Storage {
     private final boolean wasEmpty;
 
     /**
-     * The index of the snapshot from which the node started. Entries up to this index may be damaged, because the log
-     * store need not check them at startup. A failure to read them does not stop the node: the follower that needs them
-     * is sent a snapshot instead.
+     * The index of the snapshot from which the node started. Entries up to this index may be corrupt, because the log
+     * store does not have to verify them at startup. If reading them for a follower fails, the node sends a snapshot
+     * instead of stopping.
      */
     private final long recoveredIndex;
 
@@ -84,7 +84,10 @@ public final class StoredLog implements Storage {
 
     private long tailBytes;
 
-    /** The bytes charged to this node's share of the cache budget. Equal to {@link #tailBytes} between calls. */
+    /**
+     * The size of this node's cached entries as last charged to the process-wide cache budget. It equals
+     * {@link #tailBytes}, except while the cache is being modified.
+     */
     private long chargedBytes;
 
     /** The size of the entries appended since the last call of {@link #evictUsed}. */
@@ -171,9 +174,9 @@ public final class StoredLog implements Storage {
     }
 
     /**
-     * Makes old entries available for lagging followers: those that are still on disk although the startup snapshot
-     * covers them. Call this once, and only after the Raft core is created. If the core saw these entries at its
-     * creation, it would treat them as not yet applied.
+     * Makes the entries that precede the startup snapshot, but are still on disk, available to lagging followers. Call
+     * this once, after the Raft core has been created. If it were called earlier, the core would treat those entries as
+     * not yet applied.
      */
     public void includeRetained() {
         List<EntryId> retained = store.retainedTerms(settings.group);
@@ -351,9 +354,10 @@ public final class StoredLog implements Storage {
     // ---- reading entries from disk
 
     /**
-     * Stores the entries of a finished disk read. A read that has failed temporarily waits for {@link #resumeReads}.
+     * Handles a finished disk read by keeping its entries for the Raft core. If the read failed temporarily, it is
+     * retried later by {@link #resumeReads}.
      *
-     * @param core gets the Raft core's original request for the entries, so that the core asks again
+     * @param core the callback that tells the Raft core to repeat its original request for the entries
      */
     public void onFetched(FetchWork work, Consumer<EntryFetch> core) {
         while (!waiting.isEmpty() && fetches.offer(waiting.peekFirst())) {
@@ -482,8 +486,9 @@ public final class StoredLog implements Storage {
     }
 
     /**
-     * {@inheritDoc} This blocks on the disk if the entries are not cached. The Raft core calls it only before an
-     * election, for entries that are unapplied since the start.
+     * {@inheritDoc} This method blocks on the disk if the entries are not cached. That is rare, because the Raft core
+     * calls it only before an election, to look for configuration changes among unapplied entries that were stored
+     * before startup.
      */
     @Override
     public List<Entry> entries(long low, long high, long maxSize) throws CompactedException, UnavailableException {

@@ -4,11 +4,15 @@ import dev.coracle.node.internal.base.Shares;
 import java.util.ArrayDeque;
 
 /**
- * Counts proposed and received entries against the host's budgets until they are written. The Raft core holds them for
- * that long, even if their requests have timed out. Used only by the node's event loop.
+ * Charges proposed and received entries to the process-wide memory budgets until they are written to disk. They are
+ * tracked separately from requests, because the Raft core keeps them in memory even after their requests have timed
+ * out. Used only by the node's event loop.
  */
 public final class UnwrittenEntries {
-    /** The bytes to release once the total number of finished writes reaches {@code writes}. */
+    /**
+     * The sizes of proposed and received entries that are released from the memory budgets once the total number of
+     * finished disk writes reaches {@code writes}.
+     */
     private record Charge(long writes, long proposed, long received) {}
 
     private final Shares shares;
@@ -35,10 +39,11 @@ public final class UnwrittenEntries {
     }
 
     /**
-     * Assigns the new entries to the outstanding writes. Called after the Raft core's output has been handled.
+     * Schedules the memory of newly proposed and received entries to be released when all currently outstanding disk
+     * writes have finished. Call this after the Raft core's output has been handled.
      *
-     * @param receivedBytes the bytes reserved in the budget for incoming messages, which this class must release from
-     *     now on
+     * @param receivedBytes the size of the newly received entries. The inbox has already charged it to the budget, and
+     *     this class takes over releasing it
      */
     public void endTurn(long receivedBytes) {
         received += receivedBytes;
@@ -51,7 +56,7 @@ public final class UnwrittenEntries {
         }
     }
 
-    /** Releases the entries whose writes have finished. */
+    /** Releases the memory budget of the entries whose disk writes have finished. */
     public void releaseWritten() {
         while (!charges.isEmpty() && charges.getFirst().writes() <= writes.finished()) {
             Charge written = charges.removeFirst();

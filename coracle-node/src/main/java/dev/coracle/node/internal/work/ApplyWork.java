@@ -39,7 +39,7 @@ public sealed interface ApplyWork {
         }
     }
 
-    /** Reads to serve. The entries that they must see are earlier in the state machine's queue. */
+    /** A batch of read requests to serve. It is queued after the entries that the reads must see. */
     record Reads(List<Request.Read> reads) implements ApplyWork {}
 
     /** A task that restores the state machine from a durable snapshot, and stores that snapshot's size in {@code bytes}. */

@@ -18,7 +18,10 @@ public final class PinnedState {
         this.state = state;
     }
 
-    /** Returns true to the first caller only, who must then close {@link #state}. */
+    /**
+     * Takes ownership of the captured state, and returns true for the first caller only. That caller must close
+     * {@link #state}.
+     */
     public boolean claim() {
         return claimed.compareAndSet(false, true);
     }
