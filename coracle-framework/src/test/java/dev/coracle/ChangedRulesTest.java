@@ -33,7 +33,7 @@ class ChangedRulesTest {
 
     @BeforeEach
     void prepare(@TempDir Path directory) {
-        hosts = new Hosts(directory);
+        hosts = new Hosts(directory).withShortElectionTimeout();
         client = HostClient.builder()
                 .addresses(hosts.address(1))
                 .requestTimeout(Hosts.PATIENCE)

@@ -38,7 +38,7 @@ class ClientSessionTest {
 
     @BeforeEach
     void open() {
-        cluster = new Cluster(directory).with(builder -> builder.requestTimeout(LONG));
+        cluster = new Cluster(directory).withShortElectionTimeout().with(builder -> builder.requestTimeout(LONG));
         cluster.in(network.world());
     }
 

@@ -13,7 +13,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
-/** Members in this process, each in a directory of its own, over real files and the loopback. */
+/**
+ * Runs members in this process, on real files and the loopback interface. Their election timeout is two seconds, so that a
+ * stall of the machine causes no election. The first member campaigns when it starts.
+ */
 public final class Cluster implements AutoCloseable {
     public static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -34,6 +37,11 @@ public final class Cluster implements AutoCloseable {
         return this;
     }
 
+    /** Sets an election timeout of 0.4 seconds for members that start later, for tests that wait for timeouts. */
+    public Cluster withShortElectionTimeout() {
+        return with(builder -> builder.electionTicks(10));
+    }
+
     /** Has all that are started from now on keep nothing. */
     Cluster inMemory() {
         inMemory = true;
@@ -51,6 +59,7 @@ public final class Cluster implements AutoCloseable {
         RaftBuilder<String, Long, Journal> builder = Raft.builder(journal, Codec.utf8(), Codec.int64())
                 .raftAddress(Ports.address())
                 .tickInterval(Duration.ofMillis(40))
+                .electionTicks(50)
                 .requestTimeout(PATIENCE)
                 .segmentBytes(64 << 10);
         if (inMemory) {

@@ -43,7 +43,7 @@ class CreateAndDeleteTest {
 
     @BeforeEach
     void prepare(@TempDir Path directory) {
-        hosts = new Hosts(directory);
+        hosts = new Hosts(directory).withShortElectionTimeout();
         client = HostClient.builder()
                 .addresses(hosts.address(1))
                 .requestTimeout(PATIENCE)

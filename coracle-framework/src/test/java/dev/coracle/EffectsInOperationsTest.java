@@ -44,7 +44,7 @@ class EffectsInOperationsTest {
 
     @BeforeEach
     void start(@TempDir Path directory) throws Exception {
-        hosts = new Hosts(directory);
+        hosts = new Hosts(directory).withShortElectionTimeout();
         if (level == 7) {
             try (InputStream backup = getClass().getResourceAsStream("/effects-2/backup")) {
                 StoppedHost.restore(hosts.directory(1), StoppedHost.Source.host(backup));

@@ -30,7 +30,7 @@ class HostMembershipTest {
 
     @BeforeEach
     void found(@TempDir Path directory) throws Exception {
-        hosts = new Hosts(directory);
+        hosts = new Hosts(directory).withShortElectionTimeout();
         for (int number = 1; number <= 3; number++) {
             start(number, hosts.first(number));
         }

@@ -46,7 +46,7 @@ class HostOperationTest {
 
     @BeforeEach
     void prepare(@TempDir Path directory) {
-        hosts = new Hosts(directory);
+        hosts = new Hosts(directory).withShortElectionTimeout();
     }
 
     @AfterEach

@@ -14,7 +14,10 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
-/** Real hosts on the loopback interface. */
+/**
+ * Runs real hosts on the loopback interface. Their election timeout is two seconds, so that a stall of the machine causes no
+ * election. Each group's first leader campaigns when it starts.
+ */
 final class Hosts implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofSeconds(30);
     static final GroupType<Long, Long, Sum> SUM = GroupType.of("sum", group -> new Sum(), Codec.int64(), Codec.int64());
@@ -47,9 +50,16 @@ final class Hosts implements AutoCloseable {
     private final Path directory;
     private final Map<Integer, String> addresses = new TreeMap<>();
     private final Map<Integer, RaftHost> hosts = new TreeMap<>();
+    private int electionTicks = 100;
 
     Hosts(Path directory) {
         this.directory = directory;
+    }
+
+    /** Sets an election timeout of ten ticks for hosts that start later, for tests that wait for timeouts. */
+    Hosts withShortElectionTimeout() {
+        electionTicks = 10;
+        return this;
     }
 
     String address(int number) {
@@ -67,6 +77,7 @@ final class Hosts implements AutoCloseable {
                 .dataDirectory(directory(number))
                 .segmentBytes(1 << 20)
                 .tickInterval(Duration.ofMillis(20))
+                .electionTicks(electionTicks)
                 .requestTimeout(PATIENCE);
     }
 

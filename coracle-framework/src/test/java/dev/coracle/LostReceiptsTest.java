@@ -28,7 +28,7 @@ class LostReceiptsTest {
     @CsvSource({"refuse, returned by b: not after 0", "send a - thanks, thanks"})
     void aDeletionDoesNotReturnAMessageThatWasReturnedOrAnswered(String message, String answer, @TempDir Path directory)
             throws Exception {
-        Hosts hosts = new Hosts(directory);
+        Hosts hosts = new Hosts(directory).withShortElectionTimeout();
         List<Member> members = List.of(Member.voter(1, hosts.address(1)), Member.voter(2, hosts.address(2)));
         try (RaftHost first = configured(hosts.alone(1), members).start(losingReceipts());
                 RaftHost second = configured(hosts.alone(2), members).start()) {

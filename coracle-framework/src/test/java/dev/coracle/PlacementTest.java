@@ -35,7 +35,7 @@ class PlacementTest {
 
     @BeforeEach
     void prepare(@TempDir Path directory) {
-        hosts = new Hosts(directory);
+        hosts = new Hosts(directory).withShortElectionTimeout();
         client = HostClient.builder()
                 .addresses(hosts.address(1))
                 .requestTimeout(PATIENCE)

@@ -34,7 +34,7 @@ class RaftHostLongTest {
 
     @BeforeEach
     void create(@TempDir Path directory) {
-        hosts = new Hosts(directory);
+        hosts = new Hosts(directory).withShortElectionTimeout();
     }
 
     @AfterEach

@@ -39,7 +39,7 @@ class RepairAndRestoreTest {
 
     @BeforeEach
     void prepare(@TempDir Path directory) {
-        hosts = new Hosts(directory);
+        hosts = new Hosts(directory).withShortElectionTimeout();
         client = HostClient.builder()
                 .addresses(hosts.address(1))
                 .requestTimeout(PATIENCE)

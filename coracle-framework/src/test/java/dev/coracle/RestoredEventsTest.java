@@ -42,7 +42,7 @@ class RestoredEventsTest {
 
     @BeforeEach
     void prepare(@TempDir Path directory) {
-        hosts = new Hosts(directory);
+        hosts = new Hosts(directory).withShortElectionTimeout();
         client = HostClient.builder()
                 .addresses(hosts.address(1))
                 .requestTimeout(PATIENCE)

@@ -55,7 +55,7 @@ class RaftifyMemberTest {
     @BeforeEach
     void open() {
         // A join may take six times as long.
-        cluster = new Cluster(directory).with(builder -> builder.requestTimeout(TIMEOUT));
+        cluster = new Cluster(directory).withShortElectionTimeout().with(builder -> builder.requestTimeout(TIMEOUT));
     }
 
     @AfterEach
