@@ -70,7 +70,8 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
                         Mode.ADMINISTRATION,
                         null,
                         answer -> Input.ListPaused.CLASSES.decode(answer.orThrow())))
-                // A plain future as the identity would not refuse a join in a handler, or advance a simulation.
+                // Reduce without an identity future. A plain CompletableFuture would not detect a blocking join inside
+                // a handler, and joining it would hang a simulation.
                 .reduce((some, others) -> some.thenCombine(
                         others,
                         (one, other) ->

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One page of rows, merged from several shards in key order. Invariant: those shards have no other row before the last
- * one in the page.
+ * One page of rows, merged from several shards in key order. The page has no holes: it includes every requested row of
+ * those shards up to its last row.
  */
 record MergedPage<V>(List<Page.Entry<byte[], V>> rows, boolean hasMore) {
     /** Requests a {@link Listing} from every shard, and merges them into one page. */

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A shard's response to a request: an encoded value, or a problem.
  *
- * @param shape the leader's schema of the value if the caller has a different one, and otherwise null
+ * @param shape the schema with which the leader encoded the value, if it differs from the caller's schema; otherwise
+ *     null
  */
 public record Answer(byte[] value, @Nullable Problem problem, byte @Nullable [] shape) {
     public static final Codec<Answer> CODEC = Codec.records(Answer.class);

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A log entry with the row changes, events and messages of several commands that the leader has run.
  *
- * @param basis the log index of the last batch that these commands have seen; this batch is rejected if another one was
- *     applied since
+ * @param basis the log index of the last batch that had been applied when the commands ran. This batch is rejected if
+ *     another one has been applied since.
  */
 public record Batch(long basis, Progress progress, List<Write> writes, List<Emit> events, List<Send> messages)
         implements Input {
@@ -17,7 +17,10 @@ public record Batch(long basis, Progress progress, List<Write> writes, List<Emit
     /** The size at which a batch is full, so that no further command is started. */
     public static final int FULL_BYTES = 512 << 10;
 
-    /** The maximum size of a batch: {@link #FULL_BYTES}, plus one more command, plus that step's bookkeeping rows. */
+    /**
+     * The maximum size of a batch in bytes. It allows for a full batch, plus one more command of the maximum size, plus
+     * the internal rows written for that command.
+     */
     public static final int MAX_BYTES = 2 << 20;
 
     /** The approximate overhead that the framework stores with each event or message. */

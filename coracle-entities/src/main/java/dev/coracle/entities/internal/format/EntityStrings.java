@@ -73,8 +73,8 @@ public final class EntityStrings {
     }
 
     /**
-     * Returns the throwable, or if necessary a copy without control characters and suppressed exceptions, since its
-     * messages may contain a caller's input.
+     * Returns a form of the throwable that is safe to log. Its messages may contain a caller's input, so if necessary
+     * this is a copy without control characters and without suppressed exceptions.
      */
     public static Throwable loggable(Throwable thrown, int maxCauses) {
         Throwable cause = thrown.getCause();

@@ -83,21 +83,24 @@ public sealed interface Input
         }
     }
 
-    /** Pauses a command class. The response is that of {@link ListPaused}. */
+    /** A request to pause the timers and messages of one command class. The response lists the paused classes. */
     record Pause(String commandClass) implements Input {
         public Pause {
             Objects.requireNonNull(commandClass, "commandClass");
         }
     }
 
-    /** Resumes a command class. The response is what {@link ListPaused} would have returned before. */
+    /**
+     * A request to resume the timers and messages of one command class. The response lists the classes that were paused
+     * before this request.
+     */
     record Resume(String commandClass) implements Input {
         public Resume {
             Objects.requireNonNull(commandClass, "commandClass");
         }
     }
 
-    /** Returns the classes that are paused in the shard. */
+    /** A request for the command classes that are paused in the shard. */
     record ListPaused() implements Input {
         public static final Codec<List<String>> CLASSES = Codec.list(Codec.utf8());
     }

@@ -6,12 +6,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message from one entity to another, with an optional compensating command ({@code refund}).
+ * A message from one entity to another. Its optional {@code refund} is a compensating command, which is sent back to
+ * the sender if the message is refused.
  *
- * @param fromShards the sender's shard set; empty if that is also the recipient's, so that a copy restored under
- *     another name sends refunds to itself
+ * @param fromShards the name of the sender's shard set. It is empty if the recipient is in the same set, so that a copy
+ *     restored under another name sends refunds to itself.
  * @param reason why the original message was refused, if this message is a refund; otherwise null
- * @param doublings how many times the chain of messages that led to this one has doubled in number
+ * @param doublings how many times the number of messages has doubled along the chain of messages that caused this one;
+ *     used to limit fan-out
  */
 public record Letter(
         String to,

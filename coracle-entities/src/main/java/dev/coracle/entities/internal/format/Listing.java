@@ -8,8 +8,8 @@ public record Listing(List<Item> items, boolean hasMore) {
     public static final Codec<Listing> CODEC = Codec.records(Listing.class);
 
     /**
-     * The target size of a listing, which ends with the item that reaches it. A caller holds one listing per shard in
-     * memory.
+     * The size in bytes at which a shard stops adding items to a listing. It is kept small because a caller holds one
+     * listing per shard in memory.
      */
     public static final int FULL_BYTES = 256 << 10;
 

@@ -27,14 +27,17 @@ public final class RowValues {
             long fingerprint, byte[] result, @Nullable Problem refusal) {}
 
     /**
-     * The range of positions in one entity's queue of blocked messages.
+     * The range of positions in one entity's queue of blocked messages, which are waiting behind a failed or paused
+     * message.
      *
-     * @param readyId the queue's ID in the index of unblocked queues, or 0 while a parked message blocks it
+     * @param readyId the queue's ID in the index of queues that can be processed again, or 0 while the queue is still
+     *     blocked
      */
     public record Line(long first, long end, long readyId) {}
 
     /**
-     * A parked timer or message. It has either the message, or the key of the timer's row.
+     * A timer or message that has been set aside ("parked") because it failed or is paused. The record holds either the
+     * message itself, or the key of the timer's row.
      *
      * @param forced whether an operator has requested the next attempt
      */
@@ -44,10 +47,16 @@ public final class RowValues {
             Failures failures,
             @Nullable Letter letter,
             byte @Nullable [] timerRow) {
-        /** The format level that an operator's pause and {@link #PAUSED_MILLIS} require. */
+        /**
+         * The format level that the cluster must have reached before an operator can pause a command class, and before
+         * {@link #PAUSED_MILLIS} is used.
+         */
         public static final int PAUSE_LEVEL = 9;
 
-        /** Added to the retry time of paused work, which moves that work to the end of the index of retries. */
+        /**
+         * The offset that is added to the retry time of a paused timer or message. It moves the item to the end of the
+         * time-ordered retry index, where it never becomes due.
+         */
         public static final long PAUSED_MILLIS = 1L << 60;
 
         public boolean blocksLine() {

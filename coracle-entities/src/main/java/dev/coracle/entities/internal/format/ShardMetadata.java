@@ -16,9 +16,9 @@ public record ShardMetadata(long basis, long receivedIndex, long receivedBytes, 
     public static final ShardMetadata NONE = new ShardMetadata(0, 0, 0, Progress.NONE, 0);
 
     /**
-     * Returns the size of the inbox, which determines the backpressure on senders. If many messages are blocked behind
-     * parked ones, {@code takenBytes} may omit some, so the size is then estimated from the average message. Blocked
-     * messages thus never cause backpressure.
+     * Returns the size in bytes of the messages in the inbox, which determines the backpressure on senders. Messages
+     * that are blocked behind a failed message must not cause backpressure. If there are so many of them that the byte
+     * counters are inexact, the size is estimated from the average message size.
      */
     public long inboxBytes() {
         long bytes = receivedBytes - progress.takenBytes();

@@ -7,24 +7,34 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks, for one term, the jobs that may have crashed the previous leader and therefore need a crash marker before
- * they run. That leader ran at most one batch that it did not log, so these jobs are among the first
- * {@link ShardBatchBuilder#MAX_ROUNDS} of each queue.
+ * Tracks which timers and messages may have crashed the previous leader. Before the new leader runs one of them, it
+ * logs a crash marker that names it, so that another crash identifies the cause. The previous leader ran at most one
+ * batch that it did not log, so only the first {@link ShardBatchBuilder#MAX_ROUNDS} items of each queue are candidates.
+ * An instance is used for one term.
  */
 final class CrashSuspectTracker {
     /** A margin for due times, since the previous leader's clock may have been ahead. */
     private static final long CLOCK_MARGIN_MILLIS = 60_000;
 
-    /** How long a shard's jobs wait while other shards on the host retry their suspected jobs. */
+    /**
+     * The maximum time that a shard waits to retry a timer or message that is suspected of causing a crash, while
+     * another shard on this host is retrying one.
+     */
     private static final long MAX_WAIT_MILLIS = 2000;
 
-    /** How long a new leader lets other shards' suspected jobs go first during a crash loop. */
+    /**
+     * How long a new leader holds back its timers and messages during a crash loop, so that other shards can first
+     * retry those that are suspected of causing the crashes.
+     */
     private static final long HEAD_START_MILLIS = 10_000;
 
     private static final class OfLane {
         int finished;
 
-        /** A job that has returned in this term, but may have to run again because the shard was full. */
+        /**
+         * The timer or message that last ran without a crash in this term. It may have to run again if the shard was
+         * full, and then needs no new crash marker.
+         */
         @Nullable
         TimerOrMessageJob lastTried;
     }
@@ -44,15 +54,20 @@ final class CrashSuspectTracker {
                 inherited.progress().mark() != null || inherited.progress().parked() > 0;
     }
 
-    /** Returns true while a job may have hung most replicas. The last replica must remain able to serve calls. */
+    /**
+     * Returns whether all timers and messages must wait, because at most half of the voters have a responsive state
+     * machine. One of those timers or messages may have hung the other replicas, and this replica must stay able to
+     * serve calls.
+     */
     boolean holdsAllJobs(DecidingStateMachine.Turn<?, ?> turn) {
         awaitsMajority = awaitsMajority && turn.respondingPart() <= 0.5;
         return awaitsMajority;
     }
 
     /**
-     * Returns whether this shard's jobs should wait for another shard's suspected job. Otherwise each restart could
-     * crash on a new job in another shard, and no job would be identified by crashing twice.
+     * Returns whether this shard's timers and messages should wait until another shard has retried one that is
+     * suspected of causing a crash. Otherwise each restart could crash in a different shard, and no timer or message
+     * would crash twice, which is how the cause is identified.
      */
     boolean yieldsTo(PoisonJobCoordinator neighbours, long nowMillis) {
         return Math.abs(nowMillis - beginMillis) < HEAD_START_MILLIS && neighbours.hasStaleMark(nowMillis);

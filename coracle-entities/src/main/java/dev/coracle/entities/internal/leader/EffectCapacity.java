@@ -8,8 +8,9 @@ final class EffectCapacity {
     private EffectCapacity() {}
 
     /**
-     * Returns whether the effects fit. A full inbox does not block the handling of a message, since only that shrinks
-     * the inbox.
+     * Returns whether the shard has capacity for a command's events and messages. If the inbox is full, commands may
+     * not send messages, except for a command that handles a received message, since that is the only way to shrink the
+     * inbox.
      */
     static boolean exists(OutgoingEffects effects, boolean isMessage, DecidingStateMachine.Turn<?, ?> turn) {
         return effects.bytes() == 0

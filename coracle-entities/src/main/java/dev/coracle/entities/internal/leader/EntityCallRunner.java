@@ -24,8 +24,8 @@ final class EntityCallRunner {
     private final Duration keyTime;
 
     /**
-     * Whether any call has a response. Even a refusal needs a batch, since only its acceptance proves that the rows
-     * were current.
+     * Whether any call in this batch has been given a response. If so, the batch must be logged even if it changes
+     * nothing, because only its acceptance proves that the calls read current rows.
      */
     boolean hasAnswered;
 

@@ -11,18 +11,21 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds, removes and parks a shard's jobs (timers and messages). Reads include the current batch's changes, so a timer
- * that was just canceled is not found.
+ * Finds a shard's pending timers and messages, removes them, and sets them aside for a later retry. Reads include the
+ * current batch's changes, so a timer that was just canceled is not found.
  */
 final class JobQueue {
-    /** The retry time of a job that is suspected of crashing a leader, which puts it before all other retries. */
+    /**
+     * The retry time of a timer or message that is suspected of crashing a leader. This time puts it before all other
+     * retries.
+     */
     static final long SUSPECT_MILLIS = 0;
 
     private static final long MAX_BACKOFF_MILLIS = 300_000;
 
     /**
-     * The interval at which a paused job is rechecked below format level 9, where the leader may run a release that
-     * cannot resume it.
+     * The interval at which a paused timer or message is checked again while the cluster is below format level 9.
+     * Polling is needed there, because the next leader may run a release that cannot resume paused work.
      */
     private static final long RECHECK_MILLIS = 60_000;
 
@@ -117,8 +120,8 @@ final class JobQueue {
     }
 
     /**
-     * Parks a failed job for a retry with exponential backoff. The job returned without a crash, so it is no longer
-     * suspected.
+     * Sets a failed timer or message aside for a retry with exponential backoff. It failed without crashing the leader,
+     * so it is no longer suspected of causing crashes.
      */
     void park(TimerOrMessageJob job, String reason) {
         RowValues.Failures before = failuresOf(job);
@@ -128,7 +131,10 @@ final class JobQueue {
                 new RowValues.Failures(before.sinceMillis(), before.attempts() + 1, 0, reason));
     }
 
-    /** Parks a job as suspected of a crash, because the previous leader started it and did not finish. */
+    /**
+     * Sets a timer or message aside as suspected of causing a crash, because the previous leader started it and did not
+     * finish.
+     */
     void parkAsSuspect(TimerOrMessageJob job) {
         RowValues.Failures before = failuresOf(job);
         put(
@@ -142,8 +148,8 @@ final class JobQueue {
     }
 
     /**
-     * Parks a job until its command class is resumed. Paused jobs keep the order of their due times, with suspected
-     * jobs first.
+     * Sets a timer or message aside until its command class is resumed. Paused items stay ordered by due time, except
+     * that those suspected of causing a crash come first.
      */
     void parkAsPaused(TimerOrMessageJob job, int level) {
         if (job.lane() == TimerOrMessageJob.Lane.PAUSED) {

@@ -12,8 +12,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the timers and messages of one batch. Invariant: a job's row is removed in the batch that contains the changes
- * of its command, or its compensating command.
+ * Runs the timers and messages of one batch. Each is removed in the same batch that contains its command's changes, or
+ * its compensating command if it was refused, so it takes effect exactly once.
  */
 record JobRunner(
         DecidingStateMachine.Turn<?, ?> turn,
@@ -24,10 +24,11 @@ record JobRunner(
         PausedCommandClasses paused,
         boolean isOutage) {
     /**
-     * Handles the crash marker: runs the job that this leader has marked, or parks the job that an earlier leader
-     * marked and did not finish.
+     * Handles the crash marker, which names the timer or message that a leader was about to run. If this leader set the
+     * marker, the item is run now. If an earlier leader set it and did not finish, the item is set aside as suspected
+     * of causing a crash.
      *
-     * @return true if the job is suspected of a crash, in which case nothing else may run in this batch
+     * @return true if the item is suspected of causing a crash, in which case nothing else may run in this batch
      */
     boolean resolveMark() {
         Progress.Mark mark = batch.mark;
@@ -58,8 +59,8 @@ record JobRunner(
     }
 
     /**
-     * Returns the first job that is suspected of a crash, or null. It must run before other jobs, since they could have
-     * the same bug.
+     * Returns the first timer or message that is suspected of crashing a leader, or null. It must be retried before any
+     * others run, since they could trigger the same bug.
      */
     @Nullable
     TimerOrMessageJob firstSuspect() {
@@ -70,14 +71,18 @@ record JobRunner(
                 if (!paused.includes(job) && !isOrphan(job)) {
                     return job;
                 }
-                // Park or remove it now, because other shards wait while it is the first retry.
+                // This suspected item is paused or its entity was deleted. Set it aside or remove it now, because other
+                // shards wait for as long as it is first in the retry queue.
                 step(lane);
             }
         }
         return null;
     }
 
-    /** Handles the first job of a queue, and returns true if that queue can continue in this batch. */
+    /**
+     * Handles the first timer or message in the given queue, and returns whether more items of that queue can be
+     * handled in this batch.
+     */
     boolean step(TimerOrMessageJob.Lane lane) {
         TimerOrMessageJob job = jobs.first(lane);
         if (job == null) {
@@ -100,7 +105,8 @@ record JobRunner(
             mark(job);
             return false;
         } else if (!maybeRun(job)) {
-            // The inbox is never skipped, because its size is what slows down the senders.
+            // Never skip a message in the inbox. It must stay there, because the inbox's size is what applies
+            // backpressure to the senders.
             if (!isOutage || lane == TimerOrMessageJob.Lane.INBOX) {
                 return false;
             }
@@ -110,8 +116,8 @@ record JobRunner(
     }
 
     /**
-     * Sets the crash marker, so that the next batch starts with this job. Does nothing if another job is already
-     * marked.
+     * Records in the batch that this timer or message will run first in the next batch, so that a crash can be
+     * attributed to it. Does nothing if another item is already recorded.
      */
     void mark(TimerOrMessageJob job) {
         if (batch.mark == null) {
@@ -128,7 +134,10 @@ record JobRunner(
         return timerRow != null && !batch.timers.hasOwner(timerRow);
     }
 
-    /** Runs a job. Returns false if the job remains pending, because the shard has no capacity for its effects. */
+    /**
+     * Runs a timer or message. Returns false if it remains pending, because the shard has no capacity for the events
+     * and messages that it produces.
+     */
     private boolean maybeRun(TimerOrMessageJob job) {
         CommandChangeBuffer draft = new CommandChangeBuffer(batch);
         Problem problem = rules.run(

@@ -5,12 +5,15 @@ import dev.coracle.entities.internal.work.OutgoingEffects;
 import dev.coracle.entities.internal.work.PendingBatch;
 
 /**
- * Limits the fan-out of message chains, in which each message sends several more. Backpressure cannot stop such a
- * chain, because only running its messages shrinks the inbox. A chain that does not multiply needs no more space, and
- * takes only its share of each batch.
+ * Limits chains of messages in which handling one message sends several more. Backpressure cannot stop such a chain,
+ * because the inbox shrinks only if its messages are handled, which sends even more. Chains that do not multiply are
+ * not limited, because they do not fill the inbox.
  */
 final class MessageFanOutLimit {
-    /** The number of times that a chain may double unchecked, which lets one message become 65,536. */
+    /**
+     * The number of times that a chain of messages may double in size before it is limited. This lets one message grow
+     * to 65,536.
+     */
     private static final int FREE_DOUBLINGS = 16;
 
     private static final int MAX_WAITING = 100_000;
@@ -20,7 +23,10 @@ final class MessageFanOutLimit {
 
     private MessageFanOutLimit() {}
 
-    /** Records the chain's growth in the messages that a job sends. Returns false if the chain must not grow now. */
+    /**
+     * Records in each outgoing message how often its chain of messages has doubled in size. Returns false if the chain
+     * has grown too much, and too many messages are waiting in this shard.
+     */
     static boolean maybeExtend(TimerOrMessageJob job, OutgoingEffects effects, PendingBatch batch) {
         Letter cause = job.letter();
         int count = effects.messageCount();

@@ -28,7 +28,10 @@ final class PausedCommandClasses {
         return batch.suspicions.stream().map(Suspicion::commandClass).toList();
     }
 
-    /** Returns true if the job must not run. An operator's retry overrides a pause. */
+    /**
+     * Returns whether a timer or message must not run because its command class is paused. An explicit retry by an
+     * operator overrides the pause.
+     */
     boolean includes(TimerOrMessageJob job) {
         return !names.isEmpty()
                 && !job.isForced()

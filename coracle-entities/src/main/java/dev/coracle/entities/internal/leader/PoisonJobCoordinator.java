@@ -10,21 +10,31 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 
 /**
- * Coordinates the handling of poison jobs among one host's replicas of an entity type. They honor each other's
- * automatic pauses, so that a bug does not crash leaders in every shard. They also retry suspected jobs one at a time,
- * because a crash is blamed on every job that is running on the host. Thread-safe.
+ * Coordinates how one host's shards of an entity type handle poison jobs, which are timers or messages that crash the
+ * leader. The shards honor each other's automatic pauses, so that one bug does not crash the leaders of every shard.
+ * They also retry suspected jobs one at a time, because a crash is blamed on every job that is running on the host.
+ * Thread-safe.
  */
 public final class PoisonJobCoordinator {
-    /** The age at which a crash marker counts as stale. An ordinary failover resolves a marker sooner. */
+    /**
+     * The age at which a crash marker, the record of a timer or message that a leader was about to run, indicates a
+     * crash loop. After an ordinary failover, the next leader clears the marker sooner.
+     */
     private static final long STALE_MILLIS = 5000;
 
-    /** For each shard that has a crash marker or a suspected job, the time at which that job was first marked. */
+    /**
+     * For each shard with a timer or message that may have caused a crash, the time at which a leader first recorded
+     * that it was about to run that item.
+     */
     private final Map<String, Long> markedSince = new ConcurrentHashMap<>();
 
     private final Map<String, List<String>> pausedByGroup = new ConcurrentHashMap<>();
     private final AtomicReference<String> retryingGroup;
 
-    /** When a shard on this host first looked for jobs as a leader. It approximates the start of the host. */
+    /**
+     * The time at which a shard on this host first looked for due timers and messages as a leader. It is used as an
+     * approximation of the host's start time.
+     */
     private final AtomicLong firstTurnMillis = new AtomicLong(Long.MAX_VALUE);
 
     public PoisonJobCoordinator() {
@@ -40,7 +50,10 @@ public final class PoisonJobCoordinator {
         this.retryingGroup = retryingGroup;
     }
 
-    /** Records the progress that a replica has applied. */
+    /**
+     * Updates a shard's crash marker and automatically paused command classes from the metadata that its replica has
+     * applied.
+     */
     public void note(String group, Progress progress) {
         Progress.Mark mark = progress.mark();
         // Ignore a restored copy, which has no slash in its name. It must not affect the live shards.
@@ -75,15 +88,18 @@ public final class PoisonJobCoordinator {
                         .collect(Collectors.toSet());
     }
 
-    /** Returns true if a job that was marked before this host started is still unfinished, as in a crash loop. */
+    /**
+     * Returns whether a timer or message that a leader began before this host started is still unfinished, which
+     * indicates a crash loop.
+     */
     boolean hasStaleMark(long nowMillis) {
         long limit = Math.min(firstTurnMillis.accumulateAndGet(nowMillis, Math::min), nowMillis - STALE_MILLIS);
         return markedSince.values().stream().anyMatch(since -> since < limit);
     }
 
     /**
-     * Returns true if the group may retry a suspected job now. A group that has waited too long displaces the current
-     * one, which may be hanging.
+     * Returns whether a group may now retry a timer or message that is suspected of causing a crash. Only one group may
+     * do so at a time. A group that has waited too long takes over from the current one, which may be hanging.
      */
     boolean tryBeginRetry(String group, boolean isOverdue) {
         return retryingGroup

@@ -84,7 +84,8 @@ public final class ShardBatchBuilder {
             }
         } else {
             positions = new SkippedJobPositions();
-            // Withdraw this leader's crash marker, or the next leader would blame a harmless job.
+            // This leader will not run the timer or message that its crash marker names. Remove the marker, or the next
+            // leader would suspect that item of a crash.
             batch.mark = batch.mark != null && batch.mark.term() == turn.term() ? null : batch.mark;
         }
         Collections.rotate(sources, turns++);
@@ -94,8 +95,8 @@ public final class ShardBatchBuilder {
                 () -> batch.bytes() + calls.answerBytes >= Batch.FULL_BYTES
                         || batch.outgoing.bytes() >= Math.max(1, turn.roomBytes()));
         positions.save(queue);
-        // Propose even an empty batch after skipping jobs. That starts another turn, which continues behind the skipped
-        // jobs.
+        // If timers or messages were skipped, propose the batch even if it is empty. Applying it triggers the next
+        // batch, which continues after the skipped items.
         if (calls.hasAnswered || queue.hasSkipped || batch.hasChanges()) {
             positions.proposedBasis = head.basis();
             return Optional.of(batch.toBatch());
@@ -108,8 +109,9 @@ public final class ShardBatchBuilder {
     }
 
     /**
-     * Adds the job queues to a batch's sources of work, or sets the crash marker for a suspected job instead. Returns
-     * false if all jobs must wait.
+     * Adds the queues of timers and messages to a batch's sources of work. If one item is suspected of causing a crash,
+     * sets the crash marker for it instead, so that it runs alone in the next batch. Returns false if all timers and
+     * messages must wait.
      */
     private boolean addJobs(JobRunner jobs, List<BooleanSupplier> sources) {
         CrashSuspectTracker term = jobs.suspects();
@@ -131,8 +133,8 @@ public final class ShardBatchBuilder {
     }
 
     /**
-     * Takes steps from the sources in rotation until the batch is full or the time is up. The first round ignores the
-     * time limit, so that an empty batch means that no source has work.
+     * Takes one item of work from each source in rotation, until the batch is full or its time is up. The first round
+     * ignores the time limit, so that a batch is empty only if no source has work.
      */
     private static void fill(
             List<BooleanSupplier> sources, DecidingStateMachine.Turn<?, ?> turn, BooleanSupplier isFull) {

@@ -7,13 +7,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Remembers how far a leader has skipped jobs that are paused or that a full shard has no capacity for, so that it does
- * not examine them again in every batch. The positions are dropped when a skipped job may have become runnable.
+ * Remembers how far a leader has skipped ahead in its queues of timers and messages, so that it does not examine the
+ * skipped items again in every batch. An item is skipped if it is paused, or if the shard has no capacity for its
+ * output. The positions are reset when a skipped item may have become runnable.
  */
 final class SkippedJobPositions {
     /**
-     * How long a shard must be full before jobs are skipped. Shorter backpressure is normal, and skipping would only
-     * run commands whose changes are then discarded.
+     * How long a shard must have been full before it skips the timers and messages whose output does not fit. Shorter
+     * backpressure is normal. Skipping then would waste work, because each skipped command is run and its changes are
+     * discarded.
      */
     private static final long OUTAGE_MILLIS = 1000;
 
@@ -28,10 +30,13 @@ final class SkippedJobPositions {
     private Full full = Full.NOTHING;
     private long fullSinceMillis;
 
-    /** Whether the shard has been full for so long that jobs without capacity are skipped. */
+    /** Whether the shard has been full for so long that it skips the timers and messages whose output does not fit. */
     boolean isOutage;
 
-    /** The basis of the last proposed batch. If the shard still has this basis, that batch was rejected. */
+    /**
+     * The log index on which the last proposed batch was based. If the shard's last accepted batch still has this
+     * index, the proposed batch was rejected.
+     */
     long proposedBasis = -1;
 
     void restore(JobQueue jobs, long basis, Set<String> pausedNow, DecidingStateMachine.Turn<?, ?> turn) {
@@ -53,7 +58,8 @@ final class SkippedJobPositions {
 
     void save(JobQueue jobs) {
         for (TimerOrMessageJob.Lane lane : TimerOrMessageJob.Lane.values()) {
-            // The lane of paused jobs has no stored cursor.
+            // Always remember the position in the queue of paused items, because the shard's metadata stores no cursor
+            // for that queue.
             if (lane == TimerOrMessageJob.Lane.PAUSED
                     || (lane != TimerOrMessageJob.Lane.INBOX
                             && jobs.indexOf(lane).hasSkipped())) {

@@ -26,7 +26,7 @@ record TimerOrMessageJob(
         @Nullable Letter letter,
         byte @Nullable [] timerRow,
         RowValues.@Nullable Parked parked) {
-    /** The queues of jobs, which take turns in a batch. */
+    /** The queues of pending timers and messages. A batch takes items from them in rotation. */
     enum Lane {
         LINES,
         INBOX,

@@ -8,7 +8,10 @@ import java.util.Optional;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/** A turn (one opportunity to build a batch) for a test shard, whose leader is never replaced, full or held back. */
+/**
+ * The context in which a shard builds one batch in a unit test. The shard always stays the leader, has unlimited
+ * capacity, and never has its effects suspended.
+ */
 public class LocalTurn implements DecidingStateMachine.Turn<Input, Answer> {
     /** A call that stores its response for the test to read. */
     public static final class LocalCall implements DecidingStateMachine.Call<Input, Answer> {

@@ -14,7 +14,8 @@ import java.util.List;
  */
 public final class CommandChangeBuffer {
     /**
-     * The estimated overhead of a timer or a cleanup task, in addition to its key, which appears in up to three rows.
+     * The estimated size that a timer or a cleanup task adds to a batch, excluding its key. The key is counted
+     * separately, because it appears in up to three rows.
      */
     private static final int STEP_OVERHEAD_BYTES = 160;
 

@@ -56,10 +56,10 @@ public final class EntityHandlerRunner<S> {
     }
 
     /**
-     * Runs a command, and records its changes in the draft. The caller may commit the draft only if the response has no
-     * problem.
+     * Runs a command, and records its changes in the given buffer. The caller may commit the buffer only if the
+     * response reports no problem.
      */
-    @SuppressWarnings("unchecked") // The schema has checked the state of each request.
+    @SuppressWarnings("unchecked") // The schema has checked that each request class is for state type S.
     public Answer run(Order order, CommandChangeBuffer draft) {
         return guarded(draft.scope, order.key, () -> {
             Object request = draft.scope.decode(schema.requests().values(), order.command, order.key);
@@ -70,7 +70,7 @@ public final class EntityHandlerRunner<S> {
         });
     }
 
-    @SuppressWarnings("unchecked") // The schema has checked the state of each request.
+    @SuppressWarnings("unchecked") // The schema has checked that each request class is for state type S.
     public Answer run(Input.Ask ask, RowSource applied) {
         HandlerExecutionScope scope = new HandlerExecutionScope(applied);
         return guarded(scope, ask.key(), () -> {
@@ -97,7 +97,10 @@ public final class EntityHandlerRunner<S> {
         }
     }
 
-    /** Returns the refund to send back for a refused message, or empty if the message has no compensating command. */
+    /**
+     * Returns the message that carries a refused message's compensating command back to its sender, or empty if the
+     * message has no compensating command.
+     */
     public Optional<Batch.Send> refundOf(Letter letter, Problem reason) {
         return letter.returned(schema.name(), reason)
                 .map(refund -> Batch.Send.of(

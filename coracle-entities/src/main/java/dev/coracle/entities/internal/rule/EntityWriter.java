@@ -85,7 +85,8 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
 
     @Override
     public void schedule(String name, Instant time, Command<S, ?> command) {
-        // Raise a past time to now. Otherwise the index's cursor would move back over all finished entries.
+        // Treat a time in the past as now. Otherwise the next search of the timer index would have to start that far
+        // back, and step over all timers deleted since then.
         Instant due = time.isBefore(now()) ? now() : time.isAfter(LATEST) ? LATEST : time;
         draft.schedule(
                 timerRow(name),

@@ -24,8 +24,9 @@ public final class HandlerExecutionScope implements RowSource {
     }
 
     /**
-     * Throws if called inside a command or query. A request would take effect even if the command is rolled back, and
-     * waiting for it would block the shard.
+     * Throws an exception if the current thread is running a command or query, which must not send requests to
+     * entities. Such a request would take effect even if the command were rolled back, and waiting for it would block
+     * the shard.
      */
     public static void refuseRequestInside() {
         if (CURRENT.get() != null) {

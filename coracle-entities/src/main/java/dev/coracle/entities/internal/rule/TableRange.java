@@ -17,9 +17,9 @@ import java.util.function.Consumer;
 /** Implements {@link Table.View} as a key range of one entity's table. */
 class TableRange<K, V> implements Table.View<K, V> {
     /**
-     * Locates a table of one incarnation of an entity.
+     * Identifies the rows of one entity's table, by their key prefix.
      *
-     * @param check throws if the table may no longer be used
+     * @param check throws an exception if the table may no longer be used
      */
     record Place<K, V>(
             TableSchema<K, V> table,

@@ -61,8 +61,8 @@ public record EntitySchema<S>(
     }
 
     /**
-     * Returns a table's schema. Throws if the table is not listed by this type, since its schema was then not checked
-     * at startup.
+     * Returns a table's schema. Throws an exception if this entity type does not declare the table, because only
+     * declared tables are checked for compatibility at startup.
      */
     public <K, V> TableSchema<K, V> listed(Table<K, V> table) {
         if (table instanceof TableSchema<K, V> known && listedTables.contains(known)) {

@@ -56,8 +56,9 @@ public final class EntityValueCodec<T extends @Nullable Object> {
     }
 
     /**
-     * Checks that encoded bytes can be decoded, and returns them. For example, a record's constructor may reject a list
-     * that was modified after construction, and storing that value would fail every later read.
+     * Checks that encoded bytes can be decoded, and returns them. Storing a value that cannot be decoded would make
+     * every later read fail. That can happen, for example, if a record's list was modified after construction, so that
+     * its constructor now rejects it.
      */
     public static byte[] requireReadable(String role, Codec<?> codec, byte[] bytes) {
         try {
@@ -72,7 +73,10 @@ public final class EntityValueCodec<T extends @Nullable Object> {
         }
     }
 
-    /** Decodes a value. Rejects unknown fields, so that no command writes a row back without them. */
+    /**
+     * Decodes a value, and rejects fields that this version does not know. A command could otherwise write the row back
+     * and lose those fields.
+     */
     public T decode(byte[] bytes) {
         return (T) codec.decode(bytes);
     }

@@ -72,7 +72,7 @@ public final class RequestTypes {
 
     /**
      * Returns the simple class name of an encoded request, or the empty string if the name exceeds 126 bytes or is
-     * corrupt. It reads only the prefix (the name's length plus one, then the name), since decoding would run the
+     * corrupt. The name is read directly from the start of the encoding, because decoding the request would run the
      * application's constructors.
      */
     public static String classOf(byte[] request) {
@@ -109,7 +109,7 @@ public final class RequestTypes {
         return requests.encodeReadable(request);
     }
 
-    @SuppressWarnings("unchecked") // The request's class has declared R.
+    @SuppressWarnings("unchecked") // The request's class declares R as its result type.
     public <R extends @Nullable Object> EntityValueCodec<R> resultOf(Object request) {
         requireListed(request);
         return (EntityValueCodec<R>) Objects.requireNonNull(

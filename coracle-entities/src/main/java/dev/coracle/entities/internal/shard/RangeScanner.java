@@ -17,19 +17,22 @@ import org.rocksdb.Slice;
 /**
  * Scans a shard's RocksDB, and finds the empty key ranges in which tombstones slow its scans down. Not thread-safe.
  *
- * <p>An iterator steps over each tombstone until a compaction removes it, but jumps over a range that was deleted in a newer
- * write buffer. Flushing the buffer and then deleting the empty range again therefore changes no row, and makes the next scan
- * fast. RocksDB's {@code memtable_op_scan_flush_trigger} is no substitute: it ignores backward scans, and helps only after
- * a compaction.
+ * <p>An iterator has to step over each tombstone until a compaction removes it. It can, however, jump over a range that
+ * was deleted in a newer write buffer. Flushing the write buffer and then deleting the empty range therefore makes the
+ * next scan fast, without changing any row. RocksDB's {@code memtable_op_scan_flush_trigger} is no substitute, because
+ * it ignores backward scans and helps only after a compaction.
  */
 final class RangeScanner {
-    /** Fewer consecutive tombstones than this do not justify a range deletion. */
+    /** The minimum number of consecutive tombstones for which a range deletion is written to speed up later scans. */
     private static final int MIN_PER_RANGE = 16;
 
     /** A scan that skips this many tombstones is slow. */
     private static final int SLOW_SCAN = 500;
 
-    /** Slow scans must have skipped this many tombstones together to justify a flush. */
+    /**
+     * The total number of tombstones that slow scans must have skipped before the write buffer is flushed to speed them
+     * up.
+     */
     private static final int MIN_PER_FLUSH = 10_000;
 
     /**
@@ -114,7 +117,8 @@ final class RangeScanner {
             db.flush(immediately);
             return true;
         } catch (RocksDBException readOnly) {
-            // The rows were read correctly. The next write waits for free space or stops the replica.
+            // Ignore the failed flush, because the rows were read correctly. If the disk has a problem, the next write
+            // handles it.
             return false;
         }
     }

@@ -16,7 +16,8 @@ import java.util.function.Function;
 /** Creates the {@link GroupType} that runs the shards of an entity type. */
 public final class ShardGroupTypes {
     /**
-     * The group that is retrying a job suspected of a crash. All types share it, because a crash ends the whole JVM.
+     * The group that is retrying a timer or message suspected of causing a crash, or the empty string. All entity types
+     * share this value, because a crash ends the whole JVM.
      */
     private static final AtomicReference<String> RETRYING_GROUP = new AtomicReference<>("");
 

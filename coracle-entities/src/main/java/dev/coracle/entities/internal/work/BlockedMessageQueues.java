@@ -10,8 +10,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The per-entity queues ("lines") of messages that are blocked behind a parked message. A queue is limited only by disk
- * space. Invariant: an entity has a queue exactly while a message to it is parked or blocked.
+ * The per-entity queues ("lines") of messages that wait behind a parked message, which is one that has failed or is
+ * paused. A queue is limited only by disk space. An entity has a queue exactly while some message to it is parked or
+ * waiting.
  */
 public final class BlockedMessageQueues {
     /** The due time of an unblocked queue, which makes it due regardless of the clock. */

@@ -10,16 +10,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * An index of rows by due time, as one batch sees it. Entries that the batch adds become due in the next batch.
  *
- * <p>RocksDB steps over each deleted row until it is compacted. A search therefore starts at a stored cursor, behind
- * all finished entries. It ends shortly after the current time, since most later entries may have been cancelled, and
- * looks further only if it finds nothing.
+ * <p>Searches avoid deleted entries, because RocksDB has to step over each one until it is compacted. A search
+ * therefore starts at a stored cursor, after all finished entries. It ends shortly after the current time, because many
+ * later entries may have been canceled, and looks further ahead only if it finds nothing.
  */
 public final class DueTimeIndex {
     private static final int PAGE = 64;
 
     /**
-     * The number of empty searches after which the look-ahead is unlimited. It starts at one second, and grows 16-fold
-     * after each.
+     * The number of consecutive empty searches after which a search looks ahead without limit. The look-ahead starts at
+     * one second, and is multiplied by 16 after each empty search.
      */
     private static final int MAX_MISSES = 4;
 
@@ -39,8 +39,8 @@ public final class DueTimeIndex {
     private final long nowMillis;
 
     /**
-     * The entries read so far. Invariant: it has all applied entries before {@link #unread} that the batch has not
-     * removed.
+     * The index entries that have been read so far. This includes every applied entry before the position
+     * {@link #unread} that the current batch has not removed.
      */
     private final Deque<Due> page = new ArrayDeque<>();
 
@@ -85,7 +85,10 @@ public final class DueTimeIndex {
         page.removeFirst();
     }
 
-    /** Continues at the {@link #position} of an earlier batch. Must precede the first search. */
+    /**
+     * Moves the search position to a {@link #position} saved from an earlier batch. Must be called before the first
+     * search.
+     */
     public void seek(Progress.Cursor position) {
         firstSkipped = unread;
         unread = position;

@@ -29,8 +29,8 @@ public final class ExpiredRowSweeper {
     }
 
     /**
-     * Schedules the removal of an idempotency key's row, rounded up to a whole second so that removals are batched. A
-     * key stays valid until it is removed, so its row is never replaced.
+     * Schedules the removal of an idempotency key's row. The time is rounded up to a whole second, so that removals are
+     * batched. The key stays valid until its row is removed.
      */
     public void expireAfter(Duration time, byte[] row) {
         index.add(((nowMillis + time.toMillis()) / 1000 + 1) * 1000, ids.getAsLong(), row);

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The state that the shard will have if the batch under construction is accepted. Lives for one turn. */
+/**
+ * The state that the shard will have if the batch under construction is accepted. A new instance is created for each
+ * batch.
+ */
 public final class PendingBatch {
     public final RowOverlay rows;
     public final OutgoingEffects outgoing = new OutgoingEffects();
@@ -28,7 +31,10 @@ public final class PendingBatch {
     public final DueTimeIndex retryIndex;
     public final DueTimeIndex lineIndex;
 
-    /** The last part of the retry index, which holds the paused work. All its entries count as due. */
+    /**
+     * The part of the retry index that holds the paused timers and messages. All its entries count as due, so that they
+     * can be examined when a pause ends.
+     */
     public final DueTimeIndex pausedIndex;
 
     private final ShardMetadata head;

@@ -5,7 +5,10 @@ import dev.coracle.entities.internal.format.RowValues;
 import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.rows.RowOverlay;
 
-/** Stores the entities' timers. Invariant: each timer is either in the timer index, or parked under its ID. */
+/**
+ * Stores the entities' timers. Each timer is either listed in the index of due times, or has been set aside ("parked")
+ * because it failed or is paused.
+ */
 public final class TimerRows {
     private final RowOverlay rows;
     private final DueTimeIndex index;

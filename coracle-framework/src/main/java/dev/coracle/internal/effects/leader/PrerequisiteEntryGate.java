@@ -26,7 +26,10 @@ final class PrerequisiteEntryGate {
     private final BooleanSupplier isMet;
     private final Step step;
 
-    /** The requests that wait for the round in progress, oldest first. The queue is its own lock. */
+    /**
+     * The requests that are waiting for the prerequisite entries to be applied, oldest first. Guarded by the queue
+     * itself.
+     */
     private final Deque<CompletableFuture<Optional<Failure>>> waiting = new ArrayDeque<>();
 
     /** True while {@link #waiting} has requests, or they are being released. */
@@ -52,8 +55,8 @@ final class PrerequisiteEntryGate {
     }
 
     /**
-     * Runs {@code next} once the entries are applied. Otherwise fails {@code reply} with an outcome that says that the
-     * request was not applied.
+     * Runs {@code next} once the prerequisite entries have been applied. If that fails or times out, fails
+     * {@code reply} with an error that tells the caller that its request had no effect.
      */
     void await(long deadlineNanos, Reply<?> reply, Runnable next) {
         if (isDone()) {
@@ -79,8 +82,9 @@ final class PrerequisiteEntryGate {
     }
 
     /**
-     * Catches up with the log and then logs the missing entries. A member whose state machine does not match the log
-     * thus stops before it proposes anything.
+     * Waits until this member has applied all committed entries, and then logs the missing prerequisite entries.
+     * Because of this order, a member whose state machine is incompatible with the log stops before it proposes
+     * anything.
      */
     private void runRound() {
         long deadlineNanos = proposals.timing().requestDeadlineNanos();

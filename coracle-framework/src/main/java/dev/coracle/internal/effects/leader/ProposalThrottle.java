@@ -13,23 +13,31 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the entries that a leader has proposed but not yet applied. An entry's effects are unknown until it is
- * applied, so a burst of small commands could otherwise pass the {@link EffectMemoryLimits} and then fill every member's heap.
- * Further requests wait in order, and check the limits when they leave the queue. The callers' own budgets bound the
- * queue. Thread-safe.
+ * Limits the number of entries that a leader has proposed but not yet applied. The events, messages and timers that a
+ * command creates are unknown until it is applied. Without this limit, a burst of small commands could pass the
+ * {@link EffectMemoryLimits} and then fill every member's heap. Further requests wait in order, and are checked against
+ * the memory limits when they leave the queue. Thread-safe.
+ *
+ * <p>The queue is bounded, because each caller limits its own pending requests.
  */
 public final class ProposalThrottle {
-    /** The entries in flight may add at most one part in this many of a limit, as estimated from the recent growth. */
+    /**
+     * The entries in flight may together use at most {@code 1 / PARTS_OF_LIMIT} of a memory limit. Their usage is
+     * estimated from that of recent entries.
+     */
     private static final int PARTS_OF_LIMIT = 4;
     /**
-     * The growth that is assumed for each entry even after a long time without effects, unless the window would fall
-     * below {@code MIN_WINDOW_OF_SMALL_ENTRIES}.
+     * The memory that each entry in flight is assumed to add, even if recent entries have added none. This caps the
+     * number of entries in flight, but never below {@code MIN_WINDOW_OF_SMALL_ENTRIES}.
      */
     private static final long SURPRISE_BYTES = 16 << 10;
 
     private static final int MIN_WINDOW_OF_SMALL_ENTRIES = 32;
     private static final int FIRST_WINDOW = 4;
-    /** Each applied entry lowers the estimated growth per entry by one part in this many. */
+    /**
+     * The decay of the estimated memory usage per entry. Each applied entry lowers the estimate by {@code 1 / DECAY} of
+     * its value.
+     */
     private static final int DECAY = 256;
 
     private static final Failure LATE = ReplyCallbacks.failure(
@@ -55,17 +63,23 @@ public final class ProposalThrottle {
     private int inFlight;
 
     /**
-     * The number of entries in {@link #inFlight} whose outcome is unknown. They may still be applied, so they keep
-     * their place in the window.
+     * The number of entries in {@link #inFlight} whose outcome is unknown. They may still be applied, so they still
+     * count toward the limit on entries in flight.
      */
     private int inDoubt;
 
     private boolean barrierIsOpen;
 
-    /** The number of applied entries, by which the window opens gradually while the growth is still unknown. */
+    /**
+     * The number of entries applied so far. The limit on entries in flight starts low and rises with this count,
+     * because their memory usage is unknown at first.
+     */
     private long applied;
 
-    /** The largest number of bytes that a recent entry has added to the effects. */
+    /**
+     * The largest amount of memory, in bytes, that a recent entry has added in events, messages, timers or idempotency
+     * keys.
+     */
     private double growthBytes;
 
     /**
@@ -86,8 +100,8 @@ public final class ProposalThrottle {
     }
 
     /**
-     * Returns whether any request has been submitted. From then on, a command that bypasses the pacer could overtake
-     * another.
+     * Returns whether any request has been submitted to this throttle. From then on, all commands must pass through it,
+     * because they could otherwise overtake a queued one.
      */
     boolean isUsed() {
         return used;
@@ -107,8 +121,8 @@ public final class ProposalThrottle {
     }
 
     /**
-     * Runs {@code step} when the window has space for an entry. The step must complete the reply that it is given,
-     * which in turn completes {@code reply}.
+     * Runs {@code step} as soon as the limit on entries in flight allows another entry. The step must complete the
+     * reply that it is given, which in turn completes {@code reply}.
      */
     void submit(long deadlineNanos, Reply<@Nullable Object> reply, Consumer<Reply<@Nullable Object>> step) {
         synchronized (this) {
@@ -143,7 +157,7 @@ public final class ProposalThrottle {
             turn.failed(STEP_FAILED);
             log.error("proposing an entry has failed", cause);
         } catch (RuntimeException | Error again) {
-            // The heap is still full.
+            // Reporting failed because the heap is still full.
         }
     }
 
@@ -157,7 +171,10 @@ public final class ProposalThrottle {
         return null;
     }
 
-    /** Logs a barrier if requests are waiting for places that entries with an unknown outcome occupy. */
+    /**
+     * Logs an empty barrier entry if entries with an unknown outcome are keeping queued requests waiting. Once the
+     * barrier is applied, those entries no longer count as in flight.
+     */
     private void settleDoubts() {
         int covered;
         synchronized (this) {
@@ -179,9 +196,9 @@ public final class ProposalThrottle {
     }
 
     /**
-     * Frees the places of the entries with an unknown outcome that preceded a barrier, since each of them is now either
-     * applied or lost. If the barrier was refused, for example after a loss of leadership, the waiting requests fail
-     * for the same reason.
+     * Handles the outcome of a barrier entry. If it was applied, the earlier entries with an unknown outcome no longer
+     * count as in flight, since each is now either applied or lost. If it was refused, for example after a loss of
+     * leadership, the waiting requests fail for the same reason.
      */
     private void onBarrier(int covered, @Nullable Failure failure) {
         boolean drains;
@@ -227,11 +244,13 @@ public final class ProposalThrottle {
         failed.forEach(request -> request.reply.failed(failure));
     }
 
-    /** The reply of one entry in flight. It frees the entry's place in the window when the outcome is known. */
+    /**
+     * The reply of one entry in flight. When the entry's outcome is known, it lets the throttle admit another entry.
+     */
     private final class Turn<T extends @Nullable Object> implements Reply<T> {
         private final Reply<T> reply;
 
-        /** Guarded by the pacer. */
+        /** Whether this reply has been completed. Guarded by the enclosing throttle. */
         private boolean ended;
 
         Turn(Reply<T> reply) {

@@ -34,9 +34,10 @@ public interface RecipientDirectory {
     }
 
     /**
-     * Returns whether a missing group could only be created at run time, so that no host is going to declare it.
+     * Returns whether a group that does not exist could only be created by a request at run time. If so, there is no
+     * point in waiting for a host to declare it at startup.
      *
-     * @param type the group's type; empty for the sender of a message that is being returned
+     * @param type the group's type, or the empty string if the group is the sender of a message that is being returned
      */
     default boolean isCreatedAtRunTime(String group, String type) {
         return false;

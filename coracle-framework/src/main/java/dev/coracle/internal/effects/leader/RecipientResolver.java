@@ -19,14 +19,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a group's record of its message recipients in sync with the catalogue. On the leader, it resolves and binds the
- * names of existing groups, and returns the messages to deleted groups.
+ * Keeps a group's replicated record of its message recipients in sync with the catalogue. On the leader, it logs which
+ * group each recipient name refers to, and returns the messages for deleted groups to their sender.
  *
- * <p>A restored sender does not return such messages automatically, because the recipient may be restored next from the
- * same backup, with some of the messages already applied.
+ * <p>A sender that was restored from a backup does not return such messages automatically. The recipient may be
+ * restored next from the same backup, with some of the messages already applied.
  */
 public final class RecipientResolver {
-    /** The maximum number of recipients whose records one sweep corrects. */
+    /** The maximum number of outdated recipient records that are corrected in one pass over the recipients. */
     private static final int MAX_CORRECTIONS = 64;
 
     /** The route to a recipient, and the cluster IDs of the sender and the recipient. */
@@ -39,8 +39,8 @@ public final class RecipientResolver {
     private final long ownCluster;
 
     /**
-     * The catalogue's count of deleted groups at the last sweep that found nothing to correct. Confined to the worker,
-     * like {@link #sweeping}.
+     * The catalogue's count of deleted groups at the last check that found no outdated recipient record. Confined to
+     * the worker, like {@link #sweeping}.
      */
     private long swept = -1;
 
@@ -101,8 +101,8 @@ public final class RecipientResolver {
     }
 
     /**
-     * Runs {@code next} once the record of another group is up to date, so that a message returned to that group cannot
-     * reach a later group of the same name. Thread-safe.
+     * Runs {@code next} once this group has logged which group the given name currently refers to. This ensures that a
+     * message that is returned to that group cannot reach a later group of the same name. Thread-safe.
      */
     void bind(String group, long deadlineNanos, Reply<?> reply, Runnable next) {
         String name = GroupNames.setOf(group);
@@ -116,9 +116,9 @@ public final class RecipientResolver {
     }
 
     /**
-     * Returns whether this host's catalogue may still list a deleted group whose messages an earlier leader has already
-     * returned. That group may still be running, and could return the messages again. A group that this host declares
-     * cannot have been deleted.
+     * Returns whether this host's catalogue may be so stale that it still lists a deleted group with this name. That
+     * matters if an earlier leader has already returned the messages for that group, because the group may still be
+     * running and could return them a second time.
      */
     private boolean mayHaveMissedDeletion(String name) {
         RecipientBinding binding = state.bindingOf(name);
@@ -151,7 +151,10 @@ public final class RecipientResolver {
         return awaitsRestore(GroupNames.setOf(group), recipients.catalogue());
     }
 
-    /** Logs that a batch's recipient was created or deleted, or fails if the recipient's record needs no change. */
+    /**
+     * Logs that the recipient of a message batch was created or deleted. Fails the reply if this group's record of that
+     * recipient is already up to date.
+     */
     void update(EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
         String name = GroupNames.setOf(batch.address().name());
         CatalogueState known = recipients.catalogue();
@@ -223,10 +226,9 @@ public final class RecipientResolver {
     }
 
     /**
-     * Returns whether a binding was made in an earlier cluster with the same cluster ID. Hosts that are bootstrapped
-     * again from the same member list get the same cluster ID, but number their groups from the beginning. This host
-     * knows all groups that existed before this group's restore, so an inherited group ID that is too high must come
-     * from the earlier cluster.
+     * Returns whether a recipient's binding was made in an earlier cluster of hosts that had the same cluster ID. This
+     * can happen because hosts that are bootstrapped again from the same member list get the same cluster ID, but
+     * number their groups anew. Such a binding is recognized by a group ID that is too high for the current catalogue.
      */
     private boolean isOfEarlierHosts(RecipientBinding binding, @Nullable GroupRow first, CatalogueState catalogue) {
         return binding.cluster() == recipients.clusterId()
@@ -250,8 +252,9 @@ public final class RecipientResolver {
     }
 
     /**
-     * Returns whether the group that a name was bound to has been deleted. A restored sender continues with a restored
-     * recipient of the same name: both may come from one backup, and otherwise the recipient detects a gap.
+     * Returns whether the group that a recipient name was bound to has been deleted. If both the sender and the
+     * recipient were restored, the restored recipient counts as the same group. They may come from the same backup, and
+     * if they do not, the recipient detects a gap in the messages.
      */
     private boolean hasLostRecipient(String name, RecipientBinding binding, CatalogueState catalogue) {
         GroupRow first = catalogue.first(name);
@@ -262,7 +265,8 @@ public final class RecipientResolver {
         } else if (first == null) {
             return catalogue.nextGroup() > binding.group();
         }
-        // A single shard may be restored into a newer set, and must keep its messages to itself.
+        // A single restored shard may join a shard set that is newer than its binding. Its messages to its own set must
+        // still be delivered.
         String own = state.origin().group();
         boolean isOwnSet = GroupNames.setOf(own).equals(name) && isCurrent(own, ownCluster, catalogue);
         return first.id() > binding.group() && !(isInherited(binding, catalogue) && (isRestored(first) || isOwnSet));
@@ -274,8 +278,8 @@ public final class RecipientResolver {
     }
 
     /**
-     * Returns whether this host knows of at least the given number of deletions, and the group has logged all
-     * corrections that {@link #sweep} makes for them. Thread-safe.
+     * Returns whether this group has processed the given number of group deletions. That is the case if this host's
+     * catalogue has at least that many, and this group has no outdated records of deleted recipients left. Thread-safe.
      */
     public boolean hasSwept(long deleted) {
         CatalogueState catalogue = recipients.catalogue();
@@ -320,8 +324,8 @@ public final class RecipientResolver {
     }
 
     /**
-     * Returns whether a deleted recipient's record may be removed. A record from another cluster is kept for a later
-     * restore of the recipient, and any group of that name receives the messages.
+     * Returns whether the record of a recipient that no longer exists may be removed. A record that was made in another
+     * cluster is kept, because the recipient may still be restored into this cluster.
      */
     private boolean mayForget(String name) {
         RecipientBinding binding = state.bindingOf(name);

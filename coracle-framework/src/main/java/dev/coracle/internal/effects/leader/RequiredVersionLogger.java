@@ -16,8 +16,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the version that the cluster requires into a group's own log, where {@code apply} can depend on it: the application version on
- * hosts, and the switches to levels 8 and 9. Thread-safe, except for {@link #advance}.
+ * Copies the version that the cluster requires into a group's own log, so that applying entries can depend on it
+ * deterministically. It logs the application version of a hosted group, and the entries that switch a group to format
+ * levels 8 and 9. Thread-safe, except for {@link #advance}.
  */
 public final class RequiredVersionLogger {
     private final EffectState state;
@@ -34,14 +35,17 @@ public final class RequiredVersionLogger {
      */
     private final int ownApplication;
 
-    /** True if a release below level 8 may have run in the cluster, so that only an operator may raise the level. */
+    /**
+     * Whether only an operator may raise the cluster's format level. This is the case if a release older than level 8
+     * may have run in the cluster.
+     */
     private volatile boolean awaitsOperator;
 
     private volatile boolean advancing;
 
     /**
-     * The highest application version that a command has needed. The command's sender has seen the cluster require that
-     * version, even if this host has not applied the requirement yet.
+     * The highest application version that any command has needed. This version can be trusted even if this host has
+     * not yet learned that the cluster requires it, because the command's sender has checked that.
      */
     private final AtomicInteger neededApplication = new AtomicInteger();
 
@@ -83,7 +87,10 @@ public final class RequiredVersionLogger {
         return Math.max(neededApplication.get(), gate.required().application());
     }
 
-    /** Returns the entry that switches the group to the level that the cluster requires, or null if none is needed. */
+    /**
+     * Returns the log entry that switches this group to the format level that the cluster requires, or null if no
+     * switch is needed.
+     */
     private @Nullable EffectEntry nextSwitch() {
         if (!state.isUsed() || state.isNormalizing()) {
             return null;
@@ -108,16 +115,16 @@ public final class RequiredVersionLogger {
     }
 
     /**
-     * Runs {@code next} once the group's log has the required version. Otherwise fails {@code reply} with an outcome
-     * that says that the request was not applied.
+     * Runs {@code next} once the group's log records the version that the cluster requires. If that fails or times out,
+     * fails {@code reply} with an error that tells the caller that its request had no effect.
      */
     void await(long deadlineNanos, Reply<?> reply, Runnable next) {
         upToDate.await(deadlineNanos, reply, next);
     }
 
     /**
-     * Runs {@code next} once the group's log has the version that a command needs. Otherwise fails {@code reply} with
-     * an outcome that says that the command was not applied.
+     * Runs {@code next} once the group's log records the version that a command needs. If that fails or times out,
+     * fails {@code reply} with an error that tells the caller that its command had no effect.
      */
     void await(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
         int application = Math.min(needed.application(), ownApplication);
@@ -130,14 +137,18 @@ public final class RequiredVersionLogger {
             if (application <= logged.get().application()) {
                 next.run();
             } else {
-                // The command joined a round that was already ending. Fail it so that its sender retries.
+                // The version entry was chosen before this command arrived, and is too low for it. Fail the command so
+                // that its sender retries.
                 reply.failed(ReplyCallbacks.failure(
                         Failure.Kind.NO_LEADER, "the leader has not logged the required version yet"));
             }
         });
     }
 
-    /** Tries to make a new cluster require the level of its founders, and then runs {@code next} in any case. */
+    /**
+     * In a new cluster, tries to raise the required format level to the one that its initial members started with. Then
+     * runs {@code next}, whether or not that succeeded.
+     */
     void raiseIfNew(Runnable next) {
         if (awaitsOperator || gate.required().covers(CompatibilityVersion.RECORDED_EFFECTS)) {
             next.run();
@@ -157,7 +168,10 @@ public final class RequiredVersionLogger {
         });
     }
 
-    /** Retries until the deadline, because a founder that has responded may not have finished its first start. */
+    /**
+     * Raises the cluster's required version, and retries until the deadline. Retries are needed because an initial
+     * member may respond before it has finished its first start.
+     */
     private void raise(CompatibilityVersion version, long deadlineNanos, Runnable next) {
         long pauseNanos = proposals.timing().tickNanos();
         gate.pass(

@@ -14,9 +14,9 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Logs which of this group's messages another group has received, before this group accepts a batch from that group.
- * The batch may return or answer a message whose receipt was lost. If that message were still pending, deleting the
- * other group would return it a second time. Thread-safe.
+ * Before this group accepts a message batch from another group, logs which of its own messages that group has received.
+ * This is needed because the batch may return or answer a message whose acknowledgement was lost. If that message
+ * stayed pending here, deleting the other group would return it a second time. Thread-safe.
  */
 public final class SenderReceiptSync {
     private final EffectState state;
@@ -39,8 +39,8 @@ public final class SenderReceiptSync {
     }
 
     /**
-     * Binds the sender of a batch, and calls {@code next} once all messages that the sender had received before the
-     * batch are acknowledged here.
+     * Prepares this group to accept a message batch. Records the batch's sender as a known group, and logs the
+     * acknowledgement of all messages that the sender has received from this group. Then calls {@code next}.
      *
      * @param next receives the deadline for the batch's entries
      */
@@ -65,7 +65,8 @@ public final class SenderReceiptSync {
 
     private void ask(MessageBatch batch, long deadlineNanos, Reply<?> reply, LongConsumer next) {
         OutboxAddress address = OutboxAddress.ofGroup(batch.senderName());
-        // A host of level 7 sends no cluster ID, and does not support the receipt query.
+        // A sender on an older host (format level 7) sends no cluster ID, and cannot be asked which messages it has
+        // received.
         if (isFromOwnSet(batch) || batch.senderCluster() == 0 || !state.hasPending(address)) {
             next.accept(deadlineNanos);
             return;
@@ -93,8 +94,9 @@ public final class SenderReceiptSync {
         if (state.countUpTo(address, receipt.last()) == 0) {
             next.accept(deadlineNanos);
         } else {
-            // Use a fresh deadline that may outlast the sender's attempt. Otherwise a slow state machine would start
-            // each attempt with a newer receipt, and never finish one.
+            // Use a new deadline, which may outlast the sender's attempt. With a slow state machine, every attempt
+            // could otherwise use up its time on logging the latest acknowledgement, and the batch would never be
+            // logged.
             proposals.propose(
                     new EffectEntry.Acknowledge(receipt.mark(), Map.of(address, receipt.last())),
                     ReplyCallbacks.onDone(

@@ -29,8 +29,8 @@ final class WakeUpScheduler {
     }
 
     /**
-     * Schedules a wake-up, unless an earlier one is already scheduled. The woken task must therefore set the alarm
-     * again.
+     * Schedules a wake-up, unless an earlier one is already scheduled. Because later requests are dropped, the woken
+     * task must call this method again if it needs another wake-up.
      */
     synchronized void ringIn(long delayNanos, Runnable wake) {
         long atNanos = timing.nanoTime() + delayNanos;

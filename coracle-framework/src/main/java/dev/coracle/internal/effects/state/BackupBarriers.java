@@ -5,17 +5,24 @@ import java.util.Deque;
 import java.util.OptionalLong;
 
 /**
- * A group's backup mark: a logical barrier at which the groups of a consistent backup are cut. Messages and
- * acknowledgements carry their sender's mark, and raise their receiver's mark before they take effect. A log that ends
- * before a mark therefore contains nothing that another group did after that mark. Not thread-safe.
+ * Tracks a group's backup mark, the number that identifies the latest consistent backup of several groups. A backup
+ * includes each group's log up to the entry at which the group reached that backup's mark. Messages and
+ * acknowledgements carry their sender's mark, and raise their receiver's mark before they take effect. A backup
+ * therefore never includes a received message without its sending. Not thread-safe.
  */
 final class BackupBarriers {
-    /** The number of mark increases to remember, which is enough for all backups that a host sends concurrently. */
+    /**
+     * The number of recent backups for which a member remembers where they end in its log. This is enough for all
+     * backups that a host sends concurrently.
+     */
     private static final int KEPT_RAISES = 32;
 
     private record Raise(long from, long to, long index) {}
 
-    /** The most recent mark increases that this member has applied itself. Not replicated. */
+    /**
+     * The most recent increases of the backup number that this member has applied, each with its log index. Not
+     * replicated.
+     */
     private final Deque<Raise> raises = new ArrayDeque<>();
 
     private long current;
@@ -39,8 +46,8 @@ final class BackupBarriers {
     }
 
     /**
-     * Returns the index of the last entry before the given mark was reached, or empty if this member has not applied
-     * that increase.
+     * Returns the index of the last log entry that belongs in the consistent backup with the given number. Returns
+     * empty if this member does not remember applying the entry that reached that number.
      */
     OptionalLong lastIndexBefore(long mark) {
         return raises.stream()

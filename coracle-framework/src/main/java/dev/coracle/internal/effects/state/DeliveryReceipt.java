@@ -6,9 +6,10 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 
 /**
- * A receiver's confirmation of all effects up to and including an ID.
+ * A receiver's confirmation that it has received all events or messages up to and including an ID.
  *
- * @param mark the {@linkplain BackupBarriers backup mark} of a receiving group; 0 for a publisher
+ * @param mark the receiving group's {@linkplain BackupBarriers backup mark}, which is the number of its latest
+ *     consistent backup; 0 for a publisher
  */
 public record DeliveryReceipt(EffectId last, long mark) {
     public static final DeliveryReceipt NONE = new DeliveryReceipt(EffectId.NONE, 0);

@@ -9,30 +9,35 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The digests of the effects that are not recorded in the log yet, one per command. A digest covers everything that
- * decides whether an effect is carried out exactly once: its topic or recipient, its ID, and a timer's name and due
- * time. It omits the payloads, whose encodings may change. The arithmetic is part of the log format. Not thread-safe.
+ * Holds a digest (hash) of each command's effects until the leader has recorded that digest in the log. Members compare
+ * digests to verify that they computed the same events, messages and timers. A digest covers each effect's ID, its
+ * topic or recipient, and a timer's name and due time. It omits the payloads, whose encodings may change. The digest
+ * function is part of the log format. Not thread-safe.
  */
 final class EffectDigests {
     /**
-     * The maximum number of unrecorded commands. It is reached only if a leader logs commands but no digests, and the
-     * effects of those commands then remain unchecked.
+     * The maximum number of commands whose effect digests can wait to be recorded in the log. The limit is reached only
+     * if a leader logs commands but no digests. The waiting digests are then dropped without being verified.
      */
     private static final int MAX_COMMANDS = 1 << 18;
 
     private record OfCommand(long index, long digest) {}
 
-    /** The unrecorded digests. Their indexes are ascending, and greater than {@link #recorded}. */
+    /**
+     * The digests that are not yet recorded in the log. Their log indexes are ascending, and greater than
+     * {@link #recorded}.
+     */
     private final Deque<OfCommand> open = new ArrayDeque<>();
 
     /**
-     * The index up to which the log has recorded the effects of all entries; 0 until the group has switched to level 8.
+     * The log index up to which the effects of all entries are covered by digests in the log. It is 0 until the group
+     * has switched to format level 8, which introduced digests.
      */
     private volatile long recorded;
 
     /**
-     * The index of the last fully applied entry that could have had effects. An absence of effects must be recorded
-     * too.
+     * The index of the last fully applied entry that could have produced effects. Entries that produced none are
+     * included, because members must agree on that too.
      */
     private volatile long last;
 
@@ -90,7 +95,10 @@ final class EffectDigests {
         return touched;
     }
 
-    /** Finishes an entry to which a digest was added. Returns whether the leader must be woken to log it. */
+    /**
+     * Stores the digest of the entry that has just been applied. Returns whether the leader's background work must be
+     * woken to write it to the log.
+     */
     boolean endEntry(long index) {
         Check.that(index > last, "the effects of entry %d follow those of %d", index, last);
         if (open.size() == MAX_COMMANDS) {

@@ -20,8 +20,9 @@ public sealed interface EffectEntry {
     byte[] encode();
 
     /**
-     * Gives a group its {@link EffectOrigin}. A second such entry changes nothing, except in a copy under another name: the
-     * copy gets the new identity, and drops its pending messages because the original delivers them.
+     * Enables effects for a group, and assigns its {@link EffectOrigin}, the identity under which it sends events and
+     * messages. A second such entry is ignored, unless the group is a copy that was restored under another name. The
+     * copy then gets the new identity, and drops its pending messages because the original group delivers them.
      */
     record Begin(long identity, String group, boolean active, long cluster) implements EffectEntry {
         @Override
@@ -88,8 +89,8 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * Removes the effects up to a given ID from each listed outbox, after raising the group's
-     * {@linkplain BackupBarriers backup mark}.
+     * Removes the delivered events or messages up to a given ID from each listed outbox. Before that, it raises the
+     * group's {@linkplain BackupBarriers backup mark}, which keeps backups of several groups consistent.
      */
     record Acknowledge(long mark, Map<OutboxAddress, EffectId> ids) implements EffectEntry {
         @Override
@@ -141,8 +142,8 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * Allows a restored cluster to publish events. With {@link EffectOrigin#HELD_COPY} as the cluster, it instead holds back
-     * the effects of a copy.
+     * Allows the restored cluster with the given ID to publish events. If the ID is {@link EffectOrigin#HELD_COPY}, the
+     * entry instead suspends the effects of a group that was restored under another name.
      */
     record Release(long cluster) implements EffectEntry {
         @Override
@@ -151,7 +152,10 @@ public sealed interface EffectEntry {
         }
     }
 
-    /** Allows the next message to a group to follow any earlier message. */
+    /**
+     * Accepts any gap in the messages to a group, so that the recipient accepts the next message regardless of which
+     * one it received last.
+     */
     record AcceptGap(String group) implements EffectEntry {
         @Override
         public byte[] encode() {
@@ -160,8 +164,8 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * Resolves a recipient like {@link Resolve}, and binds it unless it is already bound to a later group. Requires
-     * level 7.
+     * Records a recipient's number of shards, like {@link Resolve}, and also which group its name refers to. An
+     * existing binding to a newer group is kept. Requires format level 7.
      */
     record Bind(String recipient, int shards, RecipientBinding binding) implements EffectEntry {
         @Override
@@ -171,11 +175,12 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * Returns the pending messages for a recipient that does not exist to their sender, and forgets the recipient,
-     * provided that it still has this binding. Requires level 7.
+     * Returns the pending messages for a nonexistent recipient to their sender, and removes the record of that
+     * recipient. The entry is ignored if the recipient's binding no longer equals {@code binding}. Requires format
+     * level 7.
      *
-     * @param last the last message to return if the recipient is unresolved; later messages stay, because the recipient
-     *     may have been created in the meantime
+     * @param last the last message to return if the recipient was never found to exist. Later messages stay pending,
+     *     because the recipient may have been created in the meantime.
      */
     record Abandon(String recipient, RecipientBinding binding, EffectId last) implements EffectEntry {
         @Override
@@ -186,8 +191,8 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * Switches a group to the rules of level 8. All types with a higher number require at least that level, and are
-     * logged only after a switch.
+     * Switches a group to format level 8, in which the leader records digests of the effects in the log. The entry
+     * types with higher type numbers are logged only after this switch or a later one.
      */
     record StartRecording() implements EffectEntry {
         @Override
@@ -215,13 +220,13 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * Fires a named timer, unless the timer was cancelled or replaced, or another timer must fire first. The entry's
+     * Fires a named timer, unless the timer was canceled or replaced, or another timer must fire first. The entry's
      * result is whether the timer fired.
      *
      * @param index the index of the entry that scheduled the timer
      * @param dueMillis the timer's due time on the leader
      * @param firstMillis the due time of the leader's earliest timer
-     * @param knownIndex the index up to which the leader knew the timers of all entries
+     * @param knownIndex the log index up to which the leader had seen all scheduled timers when it proposed this entry
      */
     record FireTimer(String name, long index, long dueMillis, long firstMillis, long knownIndex)
             implements EffectEntry {
@@ -237,8 +242,9 @@ public sealed interface EffectEntry {
         }
 
         /**
-         * Returns whether an earlier timer must fire first. That is always true if the members' effects match. A timer
-         * that a changed leader does not have never blocks other timers.
+         * Returns whether the given earlier timer must fire before this entry's timer. Normally it must. The exception
+         * is a timer that the leader evidently does not have, because its application code differs. That timer would
+         * never be fired, and must not block the others.
          */
         boolean waitsFor(PendingEffect earlier) {
             return earlier.id().index() > knownIndex
@@ -260,8 +266,8 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * Accepts one specific gap: the next message to a group names {@code received} as its predecessor instead of
-     * {@code delivered}.
+     * Accepts one specific gap in the messages to a group, so that delivery can resume. The next message will name
+     * {@code received} as its predecessor instead of {@code delivered}.
      *
      * @param received the last message that the recipient has received from this group
      */
@@ -274,10 +280,11 @@ public sealed interface EffectEntry {
     }
 
     /**
-     * Fences a group for its deletion. Commands, timers and messages are not applied if their entry's time is before
-     * {@code untilMillis}.
+     * Makes a group refuse new work before its deletion. Commands, timers and messages are not applied if their entry's
+     * time is before {@code untilMillis}.
      *
-     * @param cluster the group's cluster ID; a restored group has a different ID, so its leader removes the fence
+     * @param cluster the group's cluster ID. If the group is restored from a backup, it gets a different ID, which
+     *     tells its leader to lift the restriction.
      */
     record CloseGroup(long untilMillis, long cluster) implements EffectEntry {
         public static final CloseGroup OPEN = new CloseGroup(0, 0);
@@ -288,7 +295,10 @@ public sealed interface EffectEntry {
         }
     }
 
-    /** Switches a group to the rules of level 9, which include those of level 8. See {@link EffectRecorder}. */
+    /**
+     * Switches a group to format level 9, which includes the rules of level 8. From then on, {@link EffectRecorder}
+     * puts each command's effects in a canonical order.
+     */
     record StartNormalizing() implements EffectEntry {
         @Override
         public byte[] encode() {

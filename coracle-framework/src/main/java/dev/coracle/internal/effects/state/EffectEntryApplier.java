@@ -41,7 +41,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     private final @Nullable ActiveStateMachine<C, R> active;
 
     /**
-     * Whether the state machine has effects, and its settings say that it has had them since the cluster's first
+     * Whether the state machine produces effects and, according to its settings, has done so since the cluster's first
      * command.
      */
     private final boolean activeFromStart;
@@ -354,8 +354,8 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     }
 
     /**
-     * Queues the return of a refused message to its sender. The sender's shard number serves as the key hash, so the
-     * return keeps its order among the messages to that shard.
+     * Queues a refused message for return to its sender. The returned message uses the sender's shard number as its key
+     * hash, so that it is routed to that shard, in order with the other messages for it.
      */
     private void queueReturn(EntryInfo entry, String sender, MessagePayload refused, String reason) {
         long shard = GroupNames.numberOf(sender);
@@ -402,8 +402,10 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     }
 
     /**
-     * Returns whether a snapshot may be taken. A snapshot from before effects were enabled could not be distinguished
-     * from one of an application that has run without effects.
+     * Returns whether a snapshot may be taken now. If the application has always had effects, snapshots must wait until
+     * effects are enabled in the log, because an earlier snapshot would look as if the application had run without
+     * them. Snapshots must also wait while this member's effects differ from the log, or are still being verified after
+     * a restart.
      */
     @Override
     public boolean mayPin() {

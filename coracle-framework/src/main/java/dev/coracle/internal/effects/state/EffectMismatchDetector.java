@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reacts when this member's effects differ from a digest in the log. If the member matched that digest before its restart, the start is
- * refused. Otherwise the member keeps running with a {@link Mismatch}. Applier thread only, except for the accessors.
+ * Handles the case in which the effects that this member computed differ from a digest in the log. If the member
+ * matched that digest before its restart, its application has changed, and the start is refused. Otherwise the member
+ * keeps running, and records a {@link Mismatch}. Applier thread only, except for the accessors.
  */
 public final class EffectMismatchDetector {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -18,8 +19,9 @@ public final class EffectMismatchDetector {
             "See \"If a rule has changed by mistake\" in docs/guide/upgrades.md of Coracle's documentation";
 
     /**
-     * An unresolved difference from the log. While it lasts, the member withholds its effects, takes no snapshot and stores no agreement, so
-     * a restart with the right application resolves it.
+     * An unresolved difference between this member's effects and the digests in the log. While it lasts, the member
+     * carries out no effects, takes no snapshot, and does not record later digests as matched. A restart with the
+     * correct application therefore resolves it.
      *
      * @param firstIndex the index of the first digest entry that differed
      * @param latest the latest digest that differed
@@ -32,10 +34,16 @@ public final class EffectMismatchDetector {
     private final String group;
     private final MatchedDigestStore store;
 
-    /** Null until the group records its effects. */
+    /**
+     * The range of log entries for which this member's effects have matched the digests in the log. Null until the
+     * group starts to log digests.
+     */
     private volatile MatchedDigestStore.@Nullable Range agreed;
 
-    /** Whether the store had a range at the start. An operator deletes the range to accept a difference. */
+    /**
+     * Whether a range of matched digests was stored when this member started. An operator can delete the stored range
+     * to make the member accept effects that differ from the log.
+     */
     private boolean hadRange;
 
     private volatile @Nullable Mismatch mismatch;
@@ -54,7 +62,10 @@ public final class EffectMismatchDetector {
         onMismatch = listener;
     }
 
-    /** Called when the group begins to record its effects. */
+    /**
+     * Loads the stored range of entries whose digests this member has matched. Called when the group begins to log
+     * digests of its effects.
+     */
     void start() {
         if (agreed == null) {
             agreed = store.read();
@@ -62,14 +73,20 @@ public final class EffectMismatchDetector {
         }
     }
 
-    /** Called after a snapshot with digests has replaced the state, and with it any effects that differed. */
+    /**
+     * Clears any mismatch after a snapshot was restored, because the snapshot has replaced the effects that differed
+     * from the log.
+     */
     void onRestore() {
         start();
         mismatch = null;
         warnings = List.of();
     }
 
-    /** Returns false during a mismatch, and until all digests that matched before the restart are checked again. */
+    /**
+     * Returns whether a snapshot may be taken. That is not allowed while this member's effects differ from the log.
+     * After a restart, it is also not allowed until all digests that matched earlier have been verified again.
+     */
     boolean mayPin(long recordedIndex) {
         return mismatch == null && recordedIndex >= agreed().last();
     }
@@ -83,7 +100,8 @@ public final class EffectMismatchDetector {
     }
 
     private void onDifference(EffectEntry.Digest digest, long index) {
-        // A lower version is not refused: after a rollback, the stored agreement belongs to the newer application.
+        // Do not refuse to start if this application is older than the one that wrote the digest. After a rollback, it
+        // was the newer application that matched the digest.
         if (agreed().covers(digest) && ownVersion >= digest.applicationVersion()) {
             throw new EffectHandler.MismatchException(describe(digest)
                     + "It would repeat, lose or undo events, messages or timers. If a rule has changed, start the previous application"
@@ -106,15 +124,20 @@ public final class EffectMismatchDetector {
     }
 
     /**
-     * Returns whether the mismatch may be accepted if no voter matches the log. An upgraded application must be rolled back instead. An only
-     * voter logged the digest itself, although a power failure may have removed that from its store.
+     * Returns whether this member may continue with its own effects if no voter's effects match the given digest. It
+     * may not if its application is newer than the one that wrote the digest, because that upgrade must be rolled back.
+     * With the same version, a group's only voter may not either, since it wrote the digest itself, unless an operator
+     * has deleted its record of matched digests.
      */
     public boolean mayAccept(EffectEntry.Digest digest, boolean isOnlyVoter) {
         return ownVersion < digest.applicationVersion()
                 || (ownVersion == digest.applicationVersion() && !(isOnlyVoter && hadRange));
     }
 
-    /** Ends the mismatch. The member carries out its own effects from now on, and keeps a warning. */
+    /**
+     * Accepts that this member's effects differ from the log. The member carries out its own effects from now on, and
+     * keeps reporting a warning.
+     */
     public void accept() {
         EffectEntry.Digest digest = Objects.requireNonNull(mismatch).latest;
         setAgreed(digest.last(), Math.max(digest.last(), agreed().last()));

@@ -15,8 +15,8 @@ import java.io.IOException;
  */
 public record EffectOrigin(long identity, String group, boolean active, long publishingCluster) {
     /**
-     * The {@link #publishingCluster} of a copy under another name, until an operator releases the copy. No cluster has
-     * this ID.
+     * The {@link #publishingCluster} of a group that was restored under another name, until an operator allows it to
+     * carry out its effects. No cluster has this ID.
      */
     public static final long HELD_COPY = 0;
 
@@ -35,13 +35,18 @@ public record EffectOrigin(long identity, String group, boolean active, long pub
     }
 
     /**
-     * Returns whether the group is an unreleased copy, which holds back its timers and messages as well as its events.
+     * Returns whether the group is a copy that was restored under another name, and that an operator has not released
+     * yet. Such a copy publishes no events, sends no messages and fires no timers.
      */
     public boolean isHeldCopy() {
         return active && publishingCluster == HELD_COPY;
     }
 
-    /** Returns whether a group with the given name and cluster ID is held as a copy, or is about to be. */
+    /**
+     * Returns whether the group with the given name and cluster ID is a copy that was restored under another name, and
+     * that an operator has not released yet. This includes a copy that has not yet logged that its effects are
+     * suspended.
+     */
     public boolean isUnreleasedCopy(String name, long cluster) {
         return isHeldCopy() || (active && !hasBegunAs(name) && publishingCluster != cluster);
     }

@@ -16,8 +16,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the effects of one command, and adds them to the state and to the digest if the command returns normally. From level 9 on, the
- * calls are {@linkplain #normalize normalized} first. The numbering and the normal form are part of the log format. Applier thread only.
+ * Collects the effects (events, messages and timers) that one command requests. If the command returns normally, they
+ * are added to the group's state and to its digest. From format level 9 on, they are first put in a
+ * {@linkplain #normalize canonical order}. That order and the numbering of the effects are part of the log format.
+ * Applier thread only.
  */
 final class EffectRecorder<C> implements Effects<C> {
     /**
@@ -28,7 +30,7 @@ final class EffectRecorder<C> implements Effects<C> {
         EVENT('e', 0),
         MESSAGE('m', 1),
         TIMER('t', 2),
-        /** The timer that returns a message that cannot be sent. */
+        /** An internal timer that, when it fires, returns an unsendable message to its sender. */
         RETURN('t', 2),
         CANCEL('c', 2);
 
@@ -44,7 +46,7 @@ final class EffectRecorder<C> implements Effects<C> {
     }
 
     /**
-     * One call by the command.
+     * One call that a command has made to publish an event, send a message, or schedule or cancel a timer.
      *
      * @param name the topic, recipient or timer
      * @param number the key hash of a message, or the due time of a timer; otherwise 0
@@ -59,7 +61,7 @@ final class EffectRecorder<C> implements Effects<C> {
     private final EntryInfo entry;
     private final long term;
 
-    /** Null once the command has ended. */
+    /** The calls that the command has made so far, or null once the command has ended. */
     private @Nullable List<Call> calls = new ArrayList<>();
 
     EffectRecorder(EffectState state, Codec<C> commands, EntryInfo entry, long term) {
@@ -139,7 +141,8 @@ final class EffectRecorder<C> implements Effects<C> {
         long digest = 0;
         synchronized (state) {
             for (Call call : effective) {
-                // From level 8 on, each kind has its own counter, so that an added event changes no message ID.
+                // From format level 8 on, events, messages and timers are numbered separately, so that adding an event
+                // to a command changes no message ID.
                 int position = counters[state.isRecording() ? call.kind.counter : 0]++;
                 digest += apply(call, new EffectId(term, entry.index(), position));
             }
@@ -149,9 +152,10 @@ final class EffectRecorder<C> implements Effects<C> {
     }
 
     /**
-     * Returns the same list for all sequences of calls that have the same outcome. Only the last call for each timer counts, and a
-     * cancellation only if the timer exists. The sort is stable, so it keeps each order that the application can observe: that of events,
-     * of messages to one group, and of timers with the same due time.
+     * Returns a command's effect calls in a canonical form, which is the same for all call sequences that have the same
+     * outcome. Only the last call for each timer is kept, and a cancellation is kept only if the timer exists. The
+     * calls are then sorted. The sort preserves the order of events, of messages to one group, and of timers with the
+     * same due time, because the application can observe those.
      */
     private List<Call> normalize(List<Call> all) {
         List<Call> effective = new ArrayList<>(all.size());
@@ -201,8 +205,8 @@ final class EffectRecorder<C> implements Effects<C> {
 
     void close() {
         calls = null;
-        // Record even an empty digest, because a changed application might give effects to a command that had none or
-        // was refused.
+        // Record a digest even if there are no effects, so that a changed application that produces effects for this
+        // command is detected.
         if (areActive()) {
             state.digests.add(0);
         }

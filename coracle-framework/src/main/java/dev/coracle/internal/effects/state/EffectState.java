@@ -23,9 +23,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated effects of a group. Only {@link EffectEntryApplier} modifies them, on the applier thread and under this
- * object's lock, which is never held while application code runs. The public methods serve the leader's work, and may
- * be called from any thread.
+ * The replicated state of a group's effects: its pending events, messages and timers, and its idempotency keys. Only
+ * {@link EffectEntryApplier} modifies it, on the applier thread and under this object's lock. That lock is never held
+ * while application code runs. The public methods may be called from any thread.
  */
 public final class EffectState {
     /** The reason that a group gives for refusing commands before its deletion. */
@@ -56,12 +56,13 @@ public final class EffectState {
     }
 
     /**
-     * The oldest unsent effects of an outbox.
+     * The oldest unsent events or messages of an outbox.
      *
-     * @param predecessor the effect that precedes the first item
-     * @param acceptsGap whether the first item may follow any other effect
-     * @param mark the sender's {@linkplain BackupBarriers backup mark}
-     * @param items at least one effect
+     * @param predecessor the ID of the event or message that precedes the first item
+     * @param acceptsGap whether the receiver should accept the first item even if it has not received that predecessor
+     * @param mark the sender's {@linkplain BackupBarriers backup mark}, which is the number of its latest consistent
+     *     backup
+     * @param items the events or messages; never empty
      */
     public record Batch(
             OutboxAddress address,
@@ -99,8 +100,8 @@ public final class EffectState {
     long returned;
 
     /**
-     * Whether the deletion of a recipient may have returned messages. Not replicated, so the value is only an estimate
-     * after a snapshot is restored.
+     * Whether this group may have returned messages to their sender because their recipient was deleted. The flag is
+     * not replicated, so after a snapshot is restored it is only an estimate.
      */
     volatile boolean mayHaveAbandoned;
 
@@ -164,12 +165,15 @@ public final class EffectState {
         return used;
     }
 
-    /** Returns whether the group logs digests of its effects, which it does from level 8 on. */
+    /** Returns whether the group logs digests of its effects, which it does from format level 8 on. */
     public boolean isRecording() {
         return digests.isOn();
     }
 
-    /** Returns whether the group's log has switched to level 9, so that the calls of each command are normalized. */
+    /**
+     * Returns whether the group has switched to format level 9, in which each command's effects are put in a canonical
+     * order.
+     */
     public boolean isNormalizing() {
         return normalizing;
     }
@@ -281,14 +285,15 @@ public final class EffectState {
                         items);
     }
 
-    /** Returns the names of the resolved recipients. */
+    /** Returns the names of the message recipients whose number of shards this group has recorded. */
     public synchronized List<String> recipients() {
         return List.copyOf(outboxes.recipients().keySet());
     }
 
     /**
-     * Returns the names of all recipients, resolved or not. From level 7 on, they include this group's senders, which
-     * are bound before their first message.
+     * Returns the names of all groups and shard sets that this group has addressed messages to, even if they have not
+     * been found to exist. From format level 7 on, the result also includes those that have sent messages to this
+     * group.
      */
     public synchronized Set<String> partners() {
         Set<String> names = new TreeSet<>(outboxes.recipients().keySet());
@@ -298,7 +303,7 @@ public final class EffectState {
         return names;
     }
 
-    /** Returns a recipient's binding, or null if the recipient is not resolved. */
+    /** Returns the record of which group a recipient name refers to, or null if that name has not been resolved yet. */
     public synchronized @Nullable RecipientBinding bindingOf(String recipient) {
         return outboxes.recipients().containsKey(recipient) ? outboxes.bindingOf(recipient) : null;
     }
@@ -331,8 +336,8 @@ public final class EffectState {
     }
 
     /**
-     * Returns the last message to a group up to the given ID, as defined by {@link Outbox#lastUpTo}. For
-     * {@link EffectId#NONE}, that is the last message that the group has acknowledged.
+     * Returns the ID of the last message to a group that is not later than the given ID. The result is never earlier
+     * than the last message that the group has acknowledged, so passing {@link EffectId#NONE} returns that message.
      */
     public synchronized EffectId lastMessageUpTo(String group, EffectId id) {
         Outbox outbox = outboxes.all().get(OutboxAddress.ofGroup(group));
@@ -382,7 +387,10 @@ public final class EffectState {
         return marks.current();
     }
 
-    /** Returns the index of the last entry before a backup mark, as defined by {@link BackupBarriers#lastIndexBefore}. */
+    /**
+     * Returns the index of the last log entry that belongs in the consistent backup with the given number. See
+     * {@link BackupBarriers#lastIndexBefore}.
+     */
     public synchronized OptionalLong lastIndexBefore(long mark) {
         return marks.lastIndexBefore(mark);
     }

@@ -17,14 +17,14 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * Finds the source ID and the last possible event of a group from a snapshot and the entries after it, without a state
- * machine.
+ * Reads a snapshot and the log entries after it, without a state machine, to find a group's ID as an event source and
+ * an upper bound on the IDs of its events.
  */
 public final class LastEventReader {
     private EffectOrigin origin = EffectOrigin.NONE;
     private EntryId last = new EntryId(0, 0);
 
-    /** Returns the last possible event of a log that ends with the given entry. */
+    /** Returns an upper bound on the IDs of the events that a log ending with the given entry can have produced. */
     public static LastEvent lastEvent(long source, String group, EntryId last, long commit) {
         // Positions are unsigned, so -1 is the highest position.
         return new LastEvent(
@@ -57,8 +57,8 @@ public final class LastEventReader {
 
     public void readEntry(Entry entry) {
         byte[] data = entry.data();
-        // Skip entries without a timestamp. A restore or a recovery adds such entries, and their term is higher than
-        // that of the lost events.
+        // Skip entries without a timestamp, which a restore or a recovery adds. Their term is higher than that of the
+        // lost events, so the upper bound would wrongly include those events.
         if (entry.type() != EntryType.NORMAL || data == null || data.length == 0 || entry.context() == null) {
             return;
         }
@@ -72,12 +72,12 @@ public final class LastEventReader {
                         0);
             }
         } catch (MalformedException e) {
-            // Ignore an entry that is damaged or of a later level. The backup's checksum or required version reports
-            // that.
+            // Ignore an entry that is damaged or has a newer format. Checking the backup's checksum or required version
+            // detects those cases.
         }
     }
 
-    /** Returns the last possible event, or empty if the group's commands have no effects. */
+    /** Returns an upper bound on the IDs of the group's events, or empty if the group's commands have no effects. */
     public Optional<LastEvent> lastEvent(long commit) {
         return origin.active()
                 ? Optional.of(lastEvent(origin.identity(), origin.group(), last, commit))

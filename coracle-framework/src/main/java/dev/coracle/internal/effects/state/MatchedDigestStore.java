@@ -6,9 +6,11 @@ public interface MatchedDigestStore {
     MatchedDigestStore NONE = new MatchedDigestStore() {};
 
     /**
-     * The entries after {@code after}, up to and including {@code last}.
+     * The range of log entries for which a member's effects matched the digests in the log. It starts after
+     * {@code after}, and includes {@code last}.
      *
-     * @param after the last entry of the latest digest whose mismatch the member accepted; 0 if there is none
+     * @param after the last entry covered by the latest digest that differed and that the member accepted anyway; 0 if
+     *     there is none
      */
     record Range(long after, long last) {
         public static final Range EMPTY = new Range(0, 0);

@@ -23,8 +23,8 @@ public record MessagePayload(long keyHash, int version, String type, byte[] body
     public static final int OVERHEAD_BYTES = 4 << 10;
 
     /**
-     * The reason given when the messages to a deleted recipient are returned. Never change this string: it is stored in
-     * snapshots, and determines the kind of the return.
+     * The reason given when messages are returned because their recipient was deleted. This string must never change,
+     * because it is stored in snapshots and is compared to recognize such returns.
      */
     static final String RECIPIENT_DELETED = "the group was deleted, and may have applied the message before";
 

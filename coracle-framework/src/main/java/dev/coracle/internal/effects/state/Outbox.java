@@ -23,7 +23,10 @@ final class Outbox {
     /** The ID of the newest item that was removed. The next message names it as its predecessor. */
     private EffectId acknowledged = EffectId.NONE;
 
-    /** Whether an operator has allowed the next message to follow any other message. */
+    /**
+     * Whether an operator has accepted a gap, so that the recipient must accept the next message regardless of which
+     * one it received last.
+     */
     private boolean acceptsGap;
 
     int size() {
@@ -84,8 +87,8 @@ final class Outbox {
     }
 
     /**
-     * Returns the last effect up to the given ID, or the last acknowledged effect if that is later. For the last ID of
-     * a receiver without a gap, the result equals the argument.
+     * Returns the ID of the last item that is not later than the given ID, or of the last acknowledged item if that is
+     * later. If the argument is the last ID that a receiver has received, a different result reveals a gap.
      */
     EffectId lastUpTo(EffectId id) {
         return before(placeAfter(id));

@@ -37,8 +37,8 @@ final class Outboxes {
     }
 
     /**
-     * Returns the address of the outbox for a message to a recipient. A message without a key to a set of shards goes
-     * to the first shard, which returns it.
+     * Returns the address of the outbox for a message to a recipient. If the recipient is a shard set and the message
+     * has no key, the message is addressed to the first shard, which refuses it and returns it to the sender.
      */
     OutboxAddress addressOf(String recipient, long keyHash) {
         Integer count = shards.get(recipient);
@@ -81,7 +81,10 @@ final class Outboxes {
         }
     }
 
-    /** Closes a gap, unless the gap has changed or its recipient is no longer known. */
+    /**
+     * Applies an operator's acceptance of a message gap, so that delivery resumes. Does nothing if the gap has changed
+     * since, or if the recipient is no longer known.
+     */
     void closeGap(EffectEntry.CloseGap gap) {
         OutboxAddress address = OutboxAddress.ofGroup(gap.group());
         if (shards.containsKey(GroupNames.setOf(gap.group()))) {

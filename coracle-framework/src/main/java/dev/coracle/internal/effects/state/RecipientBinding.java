@@ -13,7 +13,7 @@ import dev.coracle.internal.bytes.ByteWriter;
  * @param senderCluster the sender's own cluster ID, which changes when the sender is restored or recovered
  */
 public record RecipientBinding(long cluster, long group, long senderCluster) {
-    /** The binding of a recipient that is known only by its name. */
+    /** The binding of a recipient whose name has not been tied to a particular group. */
     public static final RecipientBinding NONE = new RecipientBinding(0, 0, 0);
 
     ByteWriter write(ByteWriter out) {

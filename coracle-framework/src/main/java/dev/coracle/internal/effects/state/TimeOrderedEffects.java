@@ -47,7 +47,8 @@ final class TimeOrderedEffects {
     private long bytes;
 
     /**
-     * The time of the last call of {@link #bytesDue}, up to which {@code countedBytes} sums the items. Not replicated.
+     * The time passed to the last call of {@link #bytesDue}. {@code countedBytes} is the total size of the items that
+     * were due at that time. Not replicated.
      */
     private long countedMillis = Long.MIN_VALUE;
 

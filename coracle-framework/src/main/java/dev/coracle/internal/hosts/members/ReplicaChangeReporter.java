@@ -29,8 +29,8 @@ public final class ReplicaChangeReporter {
     private final World.Worker worker;
     private final MemberTiming timing;
 
-    // The uncommitted reports: keys for groups that run on every voter, reports for assigned groups. Used only on the
-    // worker.
+    // The reports that are not yet committed. "keys" is for groups that run on every voting host, and "reports" is for
+    // the other groups. Used only on the worker.
     private final Set<Long> keys = new TreeSet<>();
     private final Set<Settle.Report> reports = new LinkedHashSet<>();
     private final Set<Dropped.Stop> drops = new LinkedHashSet<>();

@@ -5,7 +5,7 @@ import dev.coracle.internal.state.CommandTracker;
 
 /** Prevents a state machine's {@code apply} from blocking on a request to any group of the same host. Thread-safe. */
 public final class ApplyDeadlockGuard {
-    @SuppressWarnings("ThreadLocalUsage") // Each host guards only its own futures.
+    @SuppressWarnings("ThreadLocalUsage") // Not static, because each host guards only its own futures.
     private final ThreadLocal<CommandTracker> lastUsed = new ThreadLocal<>();
 
     void watch(CommandTracker tracker) {

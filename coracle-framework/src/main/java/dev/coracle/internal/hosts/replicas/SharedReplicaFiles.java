@@ -235,7 +235,7 @@ public final class SharedReplicaFiles {
         }
     }
 
-    /** Returns the size and position of a replica's log. Once the host has stopped, the log is reported as empty. */
+    /** Returns the commit index and last index of a replica's log, or zeros once the host has stopped. */
     HostStorage.Extent extent(long key) {
         try {
             return storage.extent(key);
