@@ -12,29 +12,35 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the records of a whole log across its segments, and validates them. It rejects a missing segment, an invalid
- * segment header, a broken checksum chain, conflicting metadata and unknown record types.
+ * Reads and validates the records of a write-ahead log across all its segment files. It rejects a missing segment, an
+ * invalid segment header, a broken checksum chain, conflicting metadata and unknown record types.
  *
- * <p>Each segment is synced before the next one is started, and each batch before the next batch. Damage is therefore a
- * torn tail only if it is in the last segment, after the last known sync, and no valid record follows it by more than
- * one batch. All other damage is corruption. The format alone cannot distinguish the two, and etcd's reader mistakes a
- * flipped bit in a length for the end of the log.
+ * <p>The reader must distinguish a torn tail, which is an unsynced write that a crash interrupted, from corruption of
+ * synced data. Damage counts as a torn tail only if it is in the last segment, is after the last known sync, and no
+ * valid record lies more than {@code maxBatchBytes} beyond it. The last rule holds because Coracle never writes more
+ * than that between two syncs. etcd's reader is less strict, and can mistake a corrupt length for the end of the log.
  *
- * <p>Only Coracle limits the size of its batches. If the sync mark is missing or shows that another program wrote last,
- * valid records after the damage do not prove corruption. Any index that they report as committed was durable, however;
- * see {@link #provenIndex}.
+ * <p>Other programs, such as etcd, do not limit the size of their writes. If one of them may have written last, valid
+ * records after the damage do not prove corruption. A commit index in those records still shows which entries must have
+ * been durable; see {@link #provenIndex}.
  */
 final class ChainReader {
     /** The number of records in a segment header: a checksum record and a metadata record. */
     private static final int HEAD_RECORDS = 2;
 
-    /** Whether the sync mark, which records the position of the last sync, matches this log. */
+    /**
+     * The result of checking the log against its sync mark, which is the separately stored position and checksum of the
+     * last sync.
+     */
     private enum MarkFound {
-        /** The reader has not reached the mark's position yet. */
+        /** The reader has not yet reached the recorded position of the last sync. */
         NOT_YET,
-        /** The log has the mark's checksum at the mark's position. */
+        /** The log's checksum at the position of the last sync equals the recorded checksum. */
         YES,
-        /** No record ends at the mark's position, or the checksum there differs. */
+        /**
+         * The recorded last sync does not match this log. Either no record ends at its position, or the checksum there
+         * differs.
+         */
         NO
     }
 
@@ -43,8 +49,8 @@ final class ChainReader {
     private final @Nullable SyncedMark mark;
 
     /**
-     * The list index of the segment that the sync mark refers to; the list's size if that would be the next segment, or
-     * -1 if it is not in the list.
+     * The position in {@code segments} of the segment that contains the last recorded sync. It equals the list's size
+     * if that segment would come directly after the last one, and is -1 if it is otherwise not in the list.
      */
     private final int markedSegment;
 
@@ -65,7 +71,7 @@ final class ChainReader {
     /**
      * Creates a reader for one or more segments, sorted by sequence number.
      *
-     * @param mark the latest sync mark, or null if there is none
+     * @param mark the recorded position of the log's last sync, or null if none is known
      */
     ChainReader(List<Segment> segments, int maxBatchBytes, @Nullable SyncedMark mark) {
         this.segments = segments;
@@ -186,8 +192,9 @@ final class ChainReader {
     }
 
     /**
-     * Returns the sync mark if it matches this log and no other program appears to have written after it, or null
-     * otherwise. Valid after all records have been read.
+     * Returns the recorded position of the last sync, if it can be trusted. Returns null if it does not match this log,
+     * or if another program appears to have written to the log after it. Call this only after all records have been
+     * read.
      */
     @Nullable
     SyncedMark ownMark() {
@@ -195,8 +202,9 @@ final class ChainReader {
     }
 
     /**
-     * Returns the highest commit index in the valid records that follow a torn tail by more than one batch, or 0 if
-     * there are none. That index was durable before the tail was written.
+     * Returns the highest commit index found in valid records that lie well beyond a torn tail, or 0 if there are none.
+     * The log was durable up to that index, so it is corrupt if it now ends earlier. Only records more than
+     * {@code maxBatchBytes} after the damage are considered.
      */
     long provenIndex() {
         return provenIndex;
@@ -283,7 +291,10 @@ final class ChainReader {
                 segment.path(), end(), "the head of a segment: a checksum record, then a metadata record", found);
     }
 
-    /** Checks whether the current record ends at the sync mark's position and has its checksum. */
+    /**
+     * Compares the log with the recorded position and checksum of its last sync, once the reader has reached that
+     * position. The result is stored in {@code markFound}.
+     */
     private void seekMark() {
         if (mark != null && markFound == MarkFound.NOT_YET && opened - 1 == markedSegment && end() >= mark.offset()) {
             boolean same = end() == mark.offset() && checksum() == mark.checksum();
@@ -295,7 +306,10 @@ final class ChainReader {
         return opened - 1 != markedSegment || end() != closed.offset() || tornTail != null;
     }
 
-    /** Reports corruption if the log ends before the sync mark, unless the mark belongs to a different log. */
+    /**
+     * Throws an exception if the log ends before the recorded position of its last sync, because synced data is then
+     * missing. Does nothing if that position was recorded for a different log.
+     */
     private void requireMark() throws StorageException {
         if (mark == null || markFound != MarkFound.NOT_YET || markedSegment < 0) {
             return;

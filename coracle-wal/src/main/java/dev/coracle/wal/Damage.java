@@ -46,7 +46,7 @@ final class Damage {
                 cause);
     }
 
-    /** Creates the exception for a log directory that is locked by another user. */
+    /** Creates the exception for a log directory that is already locked, by another process or by this one. */
     static StorageException inUse(Path directory) {
         return new StorageException(directory
                 + " is in use by another process, or opened twice by this one: a segment is locked. Stop the other"

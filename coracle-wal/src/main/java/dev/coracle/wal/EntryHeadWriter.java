@@ -23,7 +23,10 @@ final class EntryHeadWriter {
     private long term = -1;
     private EntryType type = EntryType.NORMAL;
 
-    /** The cached encoding of the header up to the index's tag, for the cached term and type. */
+    /**
+     * The encoded start of an entry header for the current {@code term} and {@code type}, packed into a {@code long}.
+     * It contains everything that precedes the index value.
+     */
     private long firstWord;
 
     private int firstBytes;
@@ -45,7 +48,8 @@ final class EntryHeadWriter {
         if (data == null || firstBytes > TAGS_AND_TYPE + SHORT_TERM || indexBytes > SHORT_INDEX) {
             return putLong(target, at, entry);
         }
-        // Store whole words, in the same units in which the checksum reads them.
+        // Write the header as two 64-bit words. The checksum then reads it in the same units, which avoids a
+        // store-forwarding stall.
         long rest = indexWord | (EntryHead.DATA_TAG | Varints.shortWord(data.length) << 8) << (Byte.SIZE * indexBytes);
         SegmentReader.LONGS.set(target, at, firstWord | rest << (Byte.SIZE * firstBytes));
         SegmentReader.LONGS.set(target, at + Long.BYTES, rest >>> (Byte.SIZE * (Long.BYTES - firstBytes)));

@@ -10,31 +10,38 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sparse index from log indexes to positions in the segment files. It stores one position (a "place") about every
- * {@link #SPACING_BYTES}, and finds other entries by scanning forward from there.
+ * A sparse index from log indexes to positions in the segment files. It stores the position of one entry about every
+ * {@link #SPACING_BYTES}, and finds other entries by scanning forward from the nearest stored position.
  *
- * <p>Entries can be overwritten by later records. The index keeps only the positions of entries that are still in the
- * log, so the positions ascend in both file order and log order:
+ * <p>A later record can overwrite earlier entries. The index then drops the positions of the overwritten entries, so
+ * that
+ * the stored positions ascend in both file order and log order:
  *
  * <pre>
- *   file    1 2 3 4 5 6 7 | 5 6 7 8 9      the first 5, 6 and 7 were overwritten
- *   places  1     4       | 5       9      the position of 7 was dropped when 5 was rewritten
+ *   file     1 2 3 4 5 6 7 | 5 6 7 8 9      the first 5, 6 and 7 were overwritten
+ *   indexed  1     4       | 5       9      the position of 7 was dropped when 5 was rewritten
  * </pre>
  *
- * <p>Scanning from one position to the next, and letting each record replace earlier ones with the same or a higher
- * index, yields exactly the log up to the next position's entry.
+ * <p>A scan between two stored positions may still meet overwritten entries. It discards them when it reaches the
+ * record
+ * that replaces them.
  *
  * <p>One thread writes the log and this index, and any thread may read them.
  */
 final class EntryIndex {
-    /** The distance between indexed positions, which bounds the scan for an entry unless single entries are larger. */
+    /**
+     * The approximate distance in bytes between two indexed entries. It limits how much of a segment must be scanned to
+     * find an entry.
+     */
     static final int SPACING_BYTES = 64 << 10;
 
     private static final int FIRST_CAPACITY = 16;
 
     /**
-     * An immutable view of the index for readers. The first {@code count} array slots are never modified while the view
-     * may be in use, and {@code end} is the end of the records written to the last segment's file.
+     * An immutable snapshot of the index, for concurrent readers.
+     *
+     * @param places the indexed positions, of which the first {@code count} are valid and are never modified
+     * @param end the offset up to which records have been written to the file of the last segment
      */
     private record View(Places places, int count, @Nullable Segment last, long end) {
         /**
@@ -59,7 +66,10 @@ final class EntryIndex {
         private final long[] offsets;
         private final int[] checksums;
 
-        /** The total number of segment bytes before each indexed entry, from an arbitrary origin. */
+        /**
+         * The byte position of each indexed entry, counted across all segments from an arbitrary origin. The difference
+         * between two values is the size of the log between those entries.
+         */
         private final long[] positions;
 
         Places(int capacity) {
@@ -85,8 +95,8 @@ final class EntryIndex {
 
     private volatile View view = new View(new Places(FIRST_CAPACITY), 0, null, 0);
 
-    // Used only by the writer: the positions of the newest entry and of the newest indexed entry, which are in the same
-    // segment.
+    // The file positions of the newest entry and of the newest indexed entry, which are always in the same segment.
+    // Only the writing thread uses these fields.
     private @Nullable Segment segment;
     private long segmentPosition;
     private long lastOffset;
@@ -161,8 +171,8 @@ final class EntryIndex {
     }
 
     /**
-     * Returns the lowest index, not below {@code low}, such that the entries from there to {@code high} take about
-     * {@code bytes}. Returns {@code high} if there is none.
+     * Returns the first index of the longest range of entries that ends at {@code high} and occupies at most about
+     * {@code bytes} on disk. The result is at least {@code low}, and is {@code high} if no entry fits.
      */
     long lowestWithin(long low, long high, long bytes) {
         View now = view;

@@ -31,15 +31,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A snapshot store that keeps snapshots of any size in etcd's file format, named {@code term-index.snap}. Each file is
- * written under a temporary name, synced and renamed, and then the directory is synced.
+ * A snapshot store that keeps snapshots of any size in etcd's file format, in files named {@code term-index.snap}. Each
+ * file is written under a temporary name, synced and renamed, and then the directory is synced.
  *
  * <p>A file consists of a checksum and the encoded snapshot. Snapshots of up to {@value #SMALL_BYTES} bytes are
- * byte-for-byte identical to etcd's. Larger snapshots are streamed, so their length and checksum are unknown until the
- * end. For those, the metadata comes first and the numbers are padded to their maximum width, which etcd can also read.
+ * byte-for-byte identical to etcd's. Larger snapshots are streamed to disk, and use a fixed-size header that is filled
+ * in at the end. etcd can read both forms.
  *
- * <p>The directory is protected by the lock of the log next to it. Temporary files are deleted only after
- * {@link WalLogStore#open} has acquired that lock.
+ * <p>The store has no lock of its own, and relies on the lock of the write-ahead log that it belongs to.
+ * {@link WalLogStore#open} deletes leftover temporary snapshot files once it holds that lock.
  */
 public final class FileSnapshotStore implements SnapshotStore {
     static final int SMALL_BYTES = 64 << 10;
@@ -191,8 +191,9 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     /**
-     * Renames a synced file to its final name, and syncs the directory. If the sync fails, a newly created name is
-     * removed again, because nothing would track it.
+     * Renames a synced temporary file to its final name, and syncs the directory. If that sync fails, the file is
+     * deleted again unless it replaced an existing snapshot. The caller sees a failure, and so would never clean up the
+     * new file.
      */
     private synchronized void publish(Path temporary, Path path) throws IOException {
         boolean replaces = disk.exists(path);
@@ -376,7 +377,8 @@ public final class FileSnapshotStore implements SnapshotStore {
         private boolean renamed;
 
         /**
-         * The first write failure. It is remembered because the writer may swallow it, as a {@code PrintStream} does.
+         * The first write failure, or null. It is kept so that committing the snapshot fails even if the state machine
+         * swallowed the exception, as a {@code PrintStream} does.
          */
         private @Nullable IOException failure;
 

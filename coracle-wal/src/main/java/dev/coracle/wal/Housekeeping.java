@@ -13,18 +13,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log's background worker, which preallocates the next segment, deletes released segments, and writes the sync
- * mark. Each iteration handles one chunk or one file.
+ * The write-ahead log's background worker. It preallocates the next segment file, deletes obsolete segments, and
+ * records the position of the last sync in a separate file. Each iteration handles one chunk or one file.
  *
- * <p>The next segment is filled with zeros, so that syncing it later allocates no blocks. It reuses a released segment
- * if possible, because allocating and freeing blocks delays the log's syncs. The sync mark is written after each
- * segment switch and otherwise once a second, so that appends never wait for it.
+ * <p>The next segment is filled with zeros in advance, so that later syncs need not allocate disk blocks. An obsolete
+ * segment's file is reused if possible, because allocating and freeing blocks slows down the log's syncs. The sync
+ * position is recorded after each segment switch, and otherwise once a second.
  *
- * <p>Failures are retried later and are not fatal, because no acknowledged data is involved. Without a prepared segment
- * the log creates one itself, and an undeleted segment only wastes space.
+ * <p>A failure is not fatal and is retried later, because none of this work affects acknowledged data.
  */
 final class Housekeeping implements Agent {
-    /** A locked file that will become the next segment. It is filled with zeros if this worker prepared it. */
+    /** An open, locked file that will become the log's next segment. */
     record Spare(Path path, DiskFile file) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
@@ -36,18 +35,22 @@ final class Housekeeping implements Agent {
     private static final int CHUNK_BYTES = 256 << 10;
 
     /**
-     * The number of bytes synced per step while the log's own syncs are at least a chunk large, and so are slow anyway.
+     * The number of zero bytes to write between syncs of the preallocated segment while the log is under heavy load.
+     * The step can be larger than usual, because the log's own syncs are then large and slow anyway.
      */
     private static final int BUSY_SYNC_BYTES = 4 * CHUNK_BYTES;
 
     private static final long RETRY_NANOS = 1_000_000_000;
 
-    /** The interval at which the sync mark is written while the log stays in one segment. */
+    /**
+     * The interval at which the position of the log's last sync is recorded on disk. It is also recorded after each
+     * segment switch.
+     */
     static final long MARK_NANOS = 1_000_000_000;
 
     /**
-     * The number of temporary file names. Spare files alternate between 0 and 1, because one is being activated while
-     * the next is created.
+     * The number of temporary names for preallocated segment files. Two are needed because the next file is created
+     * while the previous one may not have been renamed yet.
      */
     private static final int NAMES = 2;
 
@@ -58,15 +61,16 @@ final class Housekeeping implements Agent {
 
     private final AtomicReference<@Nullable Spare> ready = new AtomicReference<>();
 
-    /** Released segments, oldest first; bounded by the number of segments. */
+    /** The segments that are no longer needed and are waiting to be deleted, oldest first. */
     private final ConcurrentLinkedQueue<Segment> released = new ConcurrentLinkedQueue<>();
 
     private volatile long usableBytes;
     private volatile Runnable wakeUp = () -> {};
 
     /**
-     * A released segment that will be reused as the next one. It keeps its name plus a suffix, so that it collides with
-     * no other file, and so that etcd does not assume that it is empty, as it does for the files named 0 and 1.
+     * The file of an obsolete segment that will be reused as the next segment, or null. It is renamed to its old name
+     * plus {@code .tmp}. It must not get one of the usual names {@code 0.tmp} and {@code 1.tmp}, because etcd assumes
+     * that those files are empty.
      */
     private @Nullable Path reusable;
 
@@ -90,7 +94,10 @@ final class Housekeeping implements Agent {
 
     private volatile boolean largeSyncs;
 
-    /** The last sync mark that was written. The file below becomes null after a failed write. */
+    /**
+     * The sync position that was last recorded on disk. The next field is the file that stores it, or null once a write
+     * to that file has failed.
+     */
     private SyncedMark written;
 
     private @Nullable SyncedFile marks;
@@ -99,7 +106,9 @@ final class Housekeeping implements Agent {
     private long retryNanos;
     private boolean closed;
 
-    /** Creates the worker for a log that is durable up to {@code mark}, and writes that mark before it returns. */
+    /**
+     * Creates the worker for a log that is durable up to the position {@code mark}, and records that position on disk.
+     */
     Housekeeping(Disk disk, Path directory, WalOptions options, SyncedMark mark) throws IOException {
         this.disk = disk;
         this.directory = directory;
@@ -122,8 +131,8 @@ final class Housekeeping implements Agent {
     }
 
     /**
-     * Checks whether there is space for the next segment in addition to the low-space threshold. May be called from any
-     * thread.
+     * Checks whether the free disk space would still be at least {@code lowSpaceBytes} after the next segment has been
+     * preallocated. Any thread may call this.
      */
     boolean hasSpace() {
         long needed = options.lowSpaceBytes() + (ready.get() == null ? options.segmentBytes() - allocated : 0);
@@ -202,8 +211,8 @@ final class Housekeeping implements Agent {
     }
 
     /**
-     * Writes a sync mark. On failure, marks are no longer written, which only weakens the corruption check at the next
-     * start.
+     * Records on disk the position up to which the log is synced. If that fails, no further positions are recorded. The
+     * failure is not fatal, because the position only helps to detect corruption at the next start.
      */
     private void mark(SyncedMark mark) {
         SyncedFile file = marks;
@@ -223,7 +232,7 @@ final class Housekeeping implements Agent {
     /**
      * Stops this worker when the log closes.
      *
-     * @param last the final sync mark, or null if the log has failed
+     * @param last the final synced position to record on disk, or null if the log has failed
      */
     synchronized void close(@Nullable SyncedMark last) {
         closed = true;
@@ -329,12 +338,13 @@ final class Housekeeping implements Agent {
             return 1;
         }
         Segment oldest = released.peek();
-        // Keep the segment that the sync mark refers to, or the mark would be useless after a crash.
+        // Do not delete the segment that contains the last recorded sync position. Recovery needs that segment to
+        // verify the position.
         if (oldest == null || (marks != null && !isBefore(oldest.name(), written.segment()))) {
             return 0;
         }
-        // Remove the segment's name while it is still locked, and sync before the next removal, so that a crash leaves
-        // no gap.
+        // Delete or rename the segment while it is still locked. Sync the directory before removing the next one, so
+        // that a crash cannot leave a gap in the sequence of segments.
         Path kept = directory.resolve(oldest.name().fileName() + SegmentDirectory.TEMPORARY_SUFFIX);
         if (disk.exists(oldest.path())) {
             if (reusable == null && isRoomy()) {
@@ -347,7 +357,8 @@ final class Housekeeping implements Agent {
         released.remove();
         // Close the file, so that a concurrent reader gets an error instead of reused bytes.
         oldest.file().close();
-        // The file may also remain from an earlier attempt that failed after the rename.
+        // Check for the renamed file even if the rename was skipped above, because an earlier attempt may have failed
+        // after renaming it.
         if (disk.exists(kept)) {
             reusable = kept;
         }

@@ -19,21 +19,29 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reconstructs a Raft log from the records of a {@link ChainReader}. A later entry replaces all earlier entries from
- * its index on. A snapshot record that matches an entry only marks that position. Any other snapshot was sent by the
- * leader, and the log restarts after it:
+ * Reconstructs a Raft log from the records of a {@link ChainReader}. An entry record overwrites all earlier entries
+ * from
+ * its index on. A snapshot record whose index and term match an existing entry leaves the log unchanged. Any other
+ * snapshot
+ * came from the leader and replaces the log, which continues after the snapshot's index:
  *
  * <pre>
  *   entries 48 49 50   snapshot 100   entries 101 102   state commit 100
  * </pre>
  *
- * <p>Such a snapshot takes effect only when a hard state commits it, because it may be part of a batch whose rest was
- * lost. Until then, another snapshot, or an entry at or below its index, resumes the earlier log.
+ * <p>A leader's snapshot takes effect only once a hard state record commits it, because a crash may have interrupted
+ * its
+ * installation. If another snapshot, or an entry at or below the snapshot's index, comes first, the snapshot is ignored
+ * and
+ * the previous log continues.
  */
 final class LogReplay {
     /** A contiguous range of log entries, with their terms and file positions. */
     private static final class Log {
-        /** The terms, starting at the index before the first entry. That index has term 0 if its term is unknown. */
+        /**
+         * The terms of the entries, including that of the entry just before the first one. If that term is unknown, it
+         * is stored as 0.
+         */
         private final TermIndex terms;
 
         /** Whether the log starts after a snapshot, so that no entry at or below the base index can be replaced. */
@@ -71,7 +79,10 @@ final class LogReplay {
     private final ChainReader records;
     private Log log;
 
-    /** The log that an uncommitted snapshot record interrupted, or null. */
+    /**
+     * The log as it was before a leader's snapshot that is not yet committed, or null. It is restored if that snapshot
+     * is never committed.
+     */
     private @Nullable Log interrupted;
 
     private boolean endsInterrupted;
@@ -87,8 +98,8 @@ final class LogReplay {
     private final Set<EntryId> snapshots = new LinkedHashSet<>();
 
     /**
-     * The snapshots that were never committed before the earlier log resumed. The log may have different entries at
-     * their indexes, if the cluster was recovered from one member after losing its majority.
+     * The snapshots from a leader that were recorded but never committed. They must not be used for recovery. If the
+     * cluster was later restored from a single member, the log may have different entries at their indexes.
      */
     private final Set<EntryId> abandoned = new HashSet<>();
 
@@ -140,8 +151,8 @@ final class LogReplay {
     }
 
     /**
-     * Returns the recovered log, starting from the newest snapshot that is committed, undamaged and continued by the
-     * log.
+     * Returns the recovered log. It starts from the newest snapshot that is committed, is undamaged, and connects to
+     * the log's entries without a gap.
      *
      * @param damaged receives any newer snapshots that were skipped because they are damaged
      * @throws StorageException if there is no usable snapshot
@@ -179,8 +190,9 @@ final class LogReplay {
     }
 
     /**
-     * Checks whether the log ends with an uncommitted snapshot, which would make it ambiguous what new entries
-     * continue. Writing the recovered snapshot's record again resolves that.
+     * Checks whether the log ends with a leader's snapshot that was never committed. If so, the caller must append the
+     * recovered snapshot's record again. Otherwise a later recovery could mistake new entries for a continuation of the
+     * uncommitted snapshot.
      */
     boolean endsInterrupted() {
         return endsInterrupted;
@@ -215,7 +227,7 @@ final class LogReplay {
         return state;
     }
 
-    /** Resumes the log that an uncommitted snapshot had interrupted. */
+    /** Discards an uncommitted snapshot from a leader, and continues with the log as it was before that snapshot. */
     private void takeUp(Log before) {
         abandoned.add(new EntryId(log.term(log.baseIndex()), log.baseIndex()));
         log = before;
@@ -303,8 +315,9 @@ final class LogReplay {
         if (id.index() < log.baseIndex() || log.contains(id)) {
             return;
         }
-        // etcd 3.4 wrote the state that commits a received snapshot before the snapshot's record, so the last state
-        // proves nothing about the entries that the snapshot replaces.
+        // Compare with the commit index of the second-to-last hard state rather than the last. etcd 3.4 writes the hard
+        // state that commits a received snapshot before the snapshot's record, so the last one may already refer to
+        // this snapshot.
         if (id.index() <= log.lastIndex() && id.index() <= earlierCommit) {
             throw records.corrupt(
                     "a snapshot of term " + log.term(id.index()) + " at the committed index " + id.index(),

@@ -10,17 +10,17 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends records to a segment without allocating. Records are assembled in a small, cache-friendly array (the chunk),
- * and are then copied to a direct buffer for the write. Data that is larger than the chunk goes straight to the buffer.
+ * Appends records to a segment file without allocating. Records are assembled in a small array (the chunk), and are
+ * then copied to a direct buffer for the write. Data that is larger than the chunk is copied straight to the buffer.
  *
- * <p>A record's checksum precedes its data, but its varint length is known only afterward. An entry is therefore placed
- * as if the checksum took five bytes, which is true for 15 of 16 values, and is moved otherwise. The checksum is
- * computed from the source arrays rather than the copy, to avoid store-forwarding stalls.
+ * <p>A record's checksum precedes its data, and is a varint whose length is unknown until the data has been processed.
+ * The writer reserves five bytes for it, and moves the data in the 1 case in 16 where it is shorter. The checksum is
+ * computed from the source arrays rather than from the copy, to avoid store-forwarding stalls.
  */
 final class RecordWriter {
     /**
-     * The bit position of the padding size in a record's length word. The sign bit flags padding, and the three bits
-     * from here give its size.
+     * The bit position of the padding length in the 64-bit length field that starts each record. The padding length
+     * takes three bits, and the field's sign bit is set if the record is padded.
      */
     private static final int PADDING_SHIFT = 56;
 
@@ -56,7 +56,8 @@ final class RecordWriter {
     private static final byte[] NONE = new byte[0];
 
     /**
-     * The assumed page size of the operating system's file cache. With larger pages, a write may have to read first.
+     * The assumed page size of the operating system's file cache. Writes are padded to this size so that the system
+     * need not read a partly written page from disk first.
      */
     private static final int PAGE_BYTES = 4 << 10;
 
@@ -71,18 +72,18 @@ final class RecordWriter {
      */
     private final byte[] chunk = new byte[CHUNK_BYTES + EntryHeadWriter.TWO_WORDS];
 
-    /** The number of bytes in the chunk. */
+    /** The number of bytes in use in {@link #chunk}. */
     private int length;
 
-    /** The records that precede the chunk and have not been written to the file yet. */
+    /** The finished records that have been copied out of {@link #chunk} but not yet written to the file. */
     private ByteBuffer buffer = ByteBuffer.allocateDirect(FIRST_CAPACITY);
 
     private DiskFile file;
 
-    /** The offset up to which the file contains zeros after the records. */
+    /** The file offset up to which the space after the last record is known to contain zeros. */
     private long zerosEnd;
 
-    /** The file offset at which the chunk starts. */
+    /** The file offset at which the contents of {@link #chunk} will be written. */
     private long position;
 
     private long records;

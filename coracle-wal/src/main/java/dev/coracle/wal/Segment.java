@@ -8,7 +8,10 @@ import java.nio.file.Path;
  * would release the lock.
  */
 record Segment(SegmentName name, Path path, DiskFile file) {
-    /** Checks whether the file has been deleted or renamed. The node that released it may then be overwriting it. */
+    /**
+     * Checks whether this segment's file has been deleted or renamed. If so, its contents are unreliable, because a
+     * running node may be reusing the file for a new segment.
+     */
     boolean isGone() {
         return !file.isAt(path);
     }

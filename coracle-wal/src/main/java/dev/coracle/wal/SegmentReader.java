@@ -17,8 +17,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the records of one segment in order, and verifies their checksum chain. It distinguishes damage from the end of
- * the records, but leaves the interpretation to the caller, who sees the whole log.
+ * Reads the records of one segment file in order, and verifies their chained checksums. It reports a damaged record,
+ * but leaves it to the caller to decide whether that is a torn write or corruption.
  */
 final class SegmentReader {
     /** The result of trying to read the next record. */
@@ -68,7 +68,8 @@ final class SegmentReader {
     private long next;
     private String damage = "";
 
-    // The current record. Its data is in the window, and a data length of -1 means that it has none.
+    // The current record. Its data is in the read buffer "window". A data length of -1 means that the record has no
+    // data.
     private long offset;
     private long end;
     private long type;
@@ -207,10 +208,11 @@ final class SegmentReader {
     }
 
     /**
-     * Searches the 8-byte-aligned offsets from {@code from} on for two consecutive records whose checksums chain. A
-     * matching 32-bit checksum shows that both are real records.
+     * Searches a damaged part of the file for intact records. It looks at each 8-byte-aligned offset from {@code from}
+     * on for two consecutive records, where the second record's checksum continues the first's. Random bytes are very
+     * unlikely to pass that test.
      *
-     * @return the offset of the first of the two records, or -1 if there is none
+     * @return the offset of the first of the two records, or -1 if there is no such pair
      */
     long findProvenRecord(long from, long to) throws IOException {
         long position = from;
@@ -244,7 +246,7 @@ final class SegmentReader {
         running.start(checksum);
     }
 
-    /** Checks whether the window contains a record header in the usual encoding at offset {@code at}. */
+    /** Checks whether the read buffer contains what looks like a record header at offset {@code at}. */
     private boolean isHead(int at) {
         return window[at + LENGTH_BYTES] == TYPE_TAG
                 && window[at + LENGTH_BYTES + 2] == CHECKSUM_TAG
@@ -275,8 +277,8 @@ final class SegmentReader {
     }
 
     /**
-     * Checks whether a length word is plausible: either padded to a multiple of eight bytes, or unpadded as in very old
-     * etcd versions.
+     * Checks whether a value is a plausible record length field. It must describe a record that is padded to a multiple
+     * of eight bytes, or an unpadded record as written by very old etcd versions.
      */
     private static boolean isLength(long length, boolean padded) {
         long bytes = length & LENGTH_MASK;
@@ -352,8 +354,8 @@ final class SegmentReader {
     }
 
     /**
-     * Parses the fields of a record in the window. Malformed input marks the cursor as invalid, after which its values
-     * are meaningless.
+     * Parses the protobuf fields of a record in the read buffer. On malformed input it sets {@code valid} to false
+     * instead of throwing, and its results are then meaningless.
      */
     private final class Cursor {
         private final int limit;
@@ -410,7 +412,7 @@ final class SegmentReader {
         return (long) LONGS.get(window, (int) (position - windowStart));
     }
 
-    /** Loads a range of the file into the window, growing the window if necessary. */
+    /** Loads a range of the file into the read buffer, and grows the buffer if necessary. */
     private void load(long position, int length) throws IOException {
         // Keep this method small enough to be inlined, with the slow path in fill().
         if (position < windowStart || position + length > windowStart + windowLength) {
@@ -419,7 +421,7 @@ final class SegmentReader {
     }
 
     private void fill(long position, int length) throws IOException {
-        // Keep the part of the record that is already in the window, instead of reading it again.
+        // Keep the part of the record that is already in the read buffer, instead of reading it again.
         int kept = position < windowStart ? 0 : (int) Math.max(windowStart + windowLength - position, 0);
         byte[] larger = length > window.length ? new byte[length] : window;
         System.arraycopy(window, kept == 0 ? 0 : (int) (position - windowStart), larger, 0, kept);

@@ -9,8 +9,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header of a streamed snapshot file. Its size depends only on the metadata, so its space can be reserved and
- * filled in once the data's length and checksum are known:
+ * The header of a snapshot file whose data is streamed to disk. The header's size depends only on the snapshot's
+ * metadata,
+ * so its space can be reserved first and filled in once the data's length and checksum are known. It consists of these
+ * protobuf fields, whose varints are padded to a fixed size:
  *
  * <pre>
  *   1: checksum, in 5 bytes
@@ -19,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *      1: data, with its length in 10 bytes
  * </pre>
  *
- * <p>etcd rejects a file whose checksum is 0. If that checksum results, the last two lengths split their 15 bytes
- * differently to change it.
+ * <p>etcd rejects a file whose checksum is 0. If the checksum would be 0, padding is moved from the data length to the
+ * metadata length, which changes the checksum but not the header's size.
  */
 final class SnapshotFileHead {
     static final int CHECKSUM_TAG = 1 << 3;
@@ -71,7 +73,10 @@ final class SnapshotFileHead {
                 + EtcdCodec.INSTANCE.snapshotMetadata().sizeOf(metadata);
     }
 
-    /** Returns a complete file for an encoded snapshot in the minimal encoding, or null if its checksum would be 0. */
+    /**
+     * Returns the contents of a snapshot file exactly as etcd would write it. Returns null if its checksum would be 0,
+     * because etcd rejects such a file.
+     */
     static byte @Nullable [] canonical(byte[] snapshot) {
         RunningChecksum checksum = new RunningChecksum();
         checksum.update(snapshot, 0, snapshot.length);

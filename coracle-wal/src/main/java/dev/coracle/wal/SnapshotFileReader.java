@@ -97,7 +97,8 @@ final class SnapshotFileReader {
         if (!found) {
             throw new DamagedException("it has " + size + " bytes and no snapshot in them");
         }
-        // Reject a checksum of 0, as etcd does. No writer produces it, and an unwritten checksum looks the same.
+        // Reject a stored checksum of 0, as etcd does. No valid file has one, and it may mean that the header was never
+        // written.
         if (stated != actual || stated == 0) {
             throw new DamagedException("its checksum is " + Long.toHexString(actual) + " and should be "
                     + (stated == 0 ? "anything but 0" : Long.toHexString(stated)));

@@ -11,9 +11,9 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.io.IOException;
 
 /**
- * The codec for the data of a snapshot record, etcd's {@code walpb.Snapshot}. It has the fields of the snapshot
- * metadata in a different order. The configuration is absent in a log's first record, as in etcd, and in all records
- * written by etcd 3.4.
+ * The codec for the data of a snapshot record in the write-ahead log, which is etcd's {@code walpb.Snapshot} message.
+ * The record contains the snapshot's index, term and cluster configuration. The configuration is absent in the initial
+ * snapshot record of a new log, and in all records written by etcd 3.4.
  */
 final class SnapshotRecordCodec extends Codec<SnapshotMetadata> {
     static final SnapshotRecordCodec INSTANCE = new SnapshotRecordCodec();

@@ -9,8 +9,9 @@ import dev.coracle.raft.HardState;
 import java.io.IOException;
 
 /**
- * The codec for the data of a hard state record. No checksum covers a record's type, so a damaged type could make an
- * entry pass as a hard state. This codec therefore rejects unknown fields, and also term 0, which is never saved.
+ * The codec for the data of a hard state record in the write-ahead log. It is deliberately strict, and rejects unknown
+ * fields and term 0. The checksum does not cover a record's type, so a corrupt type could otherwise make a log entry
+ * pass as a hard state.
  */
 final class StateRecordCodec extends Codec<HardState> {
     static final StateRecordCodec INSTANCE = new StateRecordCodec();

@@ -9,11 +9,12 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code <log>.synced} next to the log's directory, which stores the latest {@link SyncedMark}. When the log
- * is opened, the mark distinguishes data that a crash may have lost from data that must be present.
+ * The file {@code <log>.synced}, next to the log's directory, which stores the position up to which the log was last
+ * synced (a {@link SyncedMark}). Recovery uses it to distinguish unsynced data, which a crash may lose, from synced
+ * data, which must be present.
  *
- * <p>A mark is written only after its sync, so an outdated mark understates what is durable but is never wrong. Marks
- * alternate between two sectors, so that a torn write leaves the previous mark intact.
+ * <p>A position is written only after the log has been synced up to it, so an outdated position is still correct.
+ * Writes alternate between two disk sectors, so that a torn write leaves the previous position intact.
  */
 final class SyncedFile {
     private static final String SUFFIX = ".synced";
@@ -33,7 +34,7 @@ final class SyncedFile {
         return directory.resolveSibling(directory.getFileName() + SUFFIX);
     }
 
-    /** Returns a log's latest valid sync mark, or null if there is none. */
+    /** Returns the last recorded position up to which the log was synced, or null if no valid position is stored. */
     static @Nullable SyncedMark read(Disk disk, Path directory) throws IOException {
         Path path = pathOf(directory);
         if (!disk.exists(path)) {
@@ -46,8 +47,8 @@ final class SyncedFile {
     }
 
     /**
-     * Reads the mark for a read-only tool, while another process may be writing. Call it before listing the segments, so
-     * that the listing has the segment that the mark names.
+     * Reads the log's last recorded sync position for a read-only tool, while another process may be writing. Call this
+     * before listing the segments, so that the list includes the segment that contains the position.
      */
     static @Nullable SyncedMark peek(Disk disk, Path directory) throws StorageException {
         try {
@@ -57,7 +58,10 @@ final class SyncedFile {
         }
     }
 
-    /** Durably deletes a log's sync marks, before a new log is created in its place. */
+    /**
+     * Durably deletes the file that records a log's last sync position. Call this before creating a new log in the same
+     * directory.
+     */
     static void delete(Disk disk, Path directory) throws IOException {
         Path path = pathOf(directory);
         if (disk.exists(path)) {
@@ -66,7 +70,7 @@ final class SyncedFile {
         }
     }
 
-    /** Opens or creates a log's mark file, and writes the given mark. */
+    /** Opens or creates the file that records a log's last sync position, and writes the given position to it. */
     static SyncedFile begin(Disk disk, Path directory, SyncedMark mark) throws IOException {
         Path path = pathOf(directory);
         DiskFile file = disk.open(path, disk.exists(path) ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW);
@@ -74,7 +78,7 @@ final class SyncedFile {
         try {
             SyncedMark.Numbered newest = newest(file);
             if (newest == null) {
-                // Allocate both sectors now, so that later marks need no disk space.
+                // Allocate both sectors now, so that later writes to this file succeed even if the disk is full.
                 file.write(ByteBuffer.allocate(SECTORS * SECTOR_BYTES), 0);
             }
             SyncedFile synced = new SyncedFile(file, newest == null ? 0 : newest.generation());
@@ -89,7 +93,7 @@ final class SyncedFile {
         }
     }
 
-    /** Writes a mark and syncs it. */
+    /** Durably records the position up to which the log has been synced. */
     void write(SyncedMark mark) throws IOException {
         generation++;
         mark.encode(generation, sector.clear());

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param closed whether the log was closed cleanly at that position, so that this process wrote nothing after it
  */
 record SyncedMark(SegmentName segment, long offset, long index, long term, int checksum, boolean closed) {
-    /** The size of an encoded mark. */
+    /** The size in bytes of an encoded sync position. */
     static final int BYTES = 7 * Long.BYTES + 3 * Integer.BYTES;
 
     /** The magic number that starts an encoded mark: "CORSYNC1" in ASCII. */
@@ -24,7 +24,10 @@ record SyncedMark(SegmentName segment, long offset, long index, long term, int c
 
     private static final int CLOSED = 1;
 
-    /** A stored mark with its generation number, which increases with each write. */
+    /**
+     * A stored sync position and its generation number. The number increases with each write, and so identifies the
+     * newer of the two stored copies.
+     */
     record Numbered(long generation, SyncedMark mark) {}
 
     void encode(long generation, ByteBuffer target) {
@@ -37,7 +40,7 @@ record SyncedMark(SegmentName segment, long offset, long index, long term, int c
         target.putInt(Integer.reverseBytes(checksumOf(bytes)));
     }
 
-    /** Decodes a mark from {@link #BYTES} bytes, or returns null if it is corrupt. */
+    /** Decodes a sync position from {@link #BYTES} bytes, or returns null if the bytes are corrupt. */
     static @Nullable Numbered decode(ByteBuffer source) {
         ByteBuffer bytes = source.slice(source.position(), BYTES).order(ByteOrder.LITTLE_ENDIAN);
         int own = bytes.getInt(BYTES - Integer.BYTES);

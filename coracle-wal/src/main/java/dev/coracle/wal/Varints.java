@@ -14,12 +14,18 @@ final class Varints {
 
     private Varints() {}
 
-    /** Returns the encoded size of a value. Multiplying by 9/64 replaces a division by 7. */
+    /**
+     * Returns the size in bytes of a value's varint encoding. To avoid a division, it multiplies the bit count by 9/64
+     * instead of dividing by 7.
+     */
     static int size(long value) {
         return (10 * Long.SIZE - 9 * Long.numberOfLeadingZeros(value | 1)) >>> 6;
     }
 
-    /** Returns the encoding of a value as a word, given its encoded {@code size} of at most eight bytes. */
+    /**
+     * Returns the varint encoding of a value, packed into a little-endian {@code long}. {@code size} is the encoded
+     * size, and must be at most 8.
+     */
     static long word(long value, int size) {
         long sevens = (value & 0xfffffffL) | (value & 0xfffffff0000000L) << 4;
         sevens = (sevens & 0x3fff00003fffL) | (sevens & 0xfffc0000fffc000L) << 2;
@@ -32,7 +38,7 @@ final class Varints {
         return value < MARK ? 1 : 2;
     }
 
-    /** Returns the encoding of a value below {@link #SHORT} as a word. */
+    /** Returns the varint encoding of a value below {@link #SHORT}, packed into a little-endian {@code long}. */
     static long shortWord(int value) {
         return value < MARK ? value : (value & 0x7f) | MARK | (value & 0x3f80) << 1;
     }

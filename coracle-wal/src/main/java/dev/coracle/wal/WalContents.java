@@ -46,8 +46,8 @@ public final class WalContents implements Closeable {
     private final WalLocation location;
 
     /**
-     * The sync mark and the segments. The segments stay open, so that both passes see the same records even if files
-     * are deleted.
+     * The recorded position of the log's last sync, and its segment files. The files stay open, so that the log can be
+     * read again even if a running node deletes them.
      */
     private final @Nullable SyncedMark mark;
 
@@ -64,14 +64,20 @@ public final class WalContents implements Closeable {
     private SnapshotMetadata snapshot = SnapshotMetadata.EMPTY;
     private long records;
 
-    /** The running checksum after the last record of the first pass, which later passes must reproduce. */
+    /**
+     * The running checksum at the end of the initial scan. A later read compares its own checksum with this one, to
+     * detect that the log has changed.
+     */
     private int checksum;
 
     private long first = 1;
     private long last;
     private @Nullable String damage;
 
-    /** The log as it was before a snapshot record that does not follow it and is not yet committed, or null. */
+    /**
+     * The log as it was before a leader's snapshot that is not yet committed, or null. It is restored if that snapshot
+     * is never committed.
+     */
     private @Nullable Interrupted interrupted;
 
     /** The record number and index of an uncommitted snapshot, and the state of the log before it. */
@@ -108,7 +114,7 @@ public final class WalContents implements Closeable {
         }
     }
 
-    /** Checks whether a running node has released one of the segments, and may have overwritten it. */
+    /** Checks whether a running node has deleted or reused one of the segment files since they were opened. */
     private boolean hasChanged() {
         return segments.stream().anyMatch(Segment::isGone);
     }
@@ -189,7 +195,10 @@ public final class WalContents implements Closeable {
         return new IOException(location.log() + " was changed while it was being read; read it again");
     }
 
-    /** Advances to a record that the first pass saw. Returns false if a running node has removed it since. */
+    /**
+     * Advances to the next record, which existed during the initial scan. Returns false if a running node has since
+     * removed it.
+     */
     private boolean hasNext(ChainReader reader) throws StorageException {
         try {
             return reader.next();
@@ -301,7 +310,8 @@ public final class WalContents implements Closeable {
     }
 
     /**
-     * Handles a snapshot record. A snapshot that matches no entry restarts the log, as described in {@link LogReplay}.
+     * Handles a snapshot record. If its index and term match no existing entry, the snapshot came from a leader and
+     * replaces the log; see {@link LogReplay}.
      */
     private void onSnapshot(EntryId id, long record) {
         if (interrupted != null) {

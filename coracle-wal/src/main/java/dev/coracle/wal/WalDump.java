@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Prints a write-ahead log exactly as etcd 3.4.23 would read it, starting from the newest readable snapshot. The output
- * matches that of a Go program that calls {@code snap.Load}, {@code wal.OpenForRead} and {@code ReadAll}. This class
- * only reads, takes no lock, and uses a fixed-size buffer per file.
+ * matches that of a Go program that calls etcd's {@code snap.Load}, {@code wal.OpenForRead} and {@code ReadAll}. This
+ * class neither modifies nor locks the log, and does not load it into memory.
  */
 public final class WalDump {
     private WalDump() {}

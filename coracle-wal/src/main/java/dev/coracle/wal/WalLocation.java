@@ -12,16 +12,22 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The locations of a write-ahead log and its snapshots. These directory layouts are recognized:
+ * The locations of a write-ahead log and its snapshots. These directory layouts are recognized, where DIR is the
+ * searched
+ * directory:
  *
  * <pre>
+ *   log              snapshots
  *   DIR/wal          DIR/snap            a Coracle node
  *   DIR/member/wal   DIR/member/snap     an etcd member
- *   DIR              DIR-snap            raftexample, or DIR is the log itself and snap is beside or in it
+ *   DIR              DIR-snap            etcd's raftexample
  * </pre>
  *
+ * <p>If DIR is the log directory itself, the snapshots may also be in a directory named {@code snap} next to it or
+ * inside it.
+ *
  * @param directory the directory that was searched
- * @param log the directory of the segments
+ * @param log the directory of the segment files
  * @param snapshots the directory of the snapshots, which may not exist
  * @param hasSnapshots whether the snapshot directory exists
  */

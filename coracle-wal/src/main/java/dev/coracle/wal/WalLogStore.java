@@ -25,22 +25,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A write-ahead log for one Raft group in etcd's file format: a directory of segment files named
- * {@code sequence-index.wal}, each containing checksummed records.
+ * A write-ahead log for one Raft group in etcd's file format. It is a directory of segment files named
+ * {@code sequence-index.wal}, which contain checksummed records.
  *
- * <p>Opening reads the whole log, and throws a {@link StorageException} if acknowledged data may be missing. That
- * covers damage before the last known sync or in any but the last segment, damage that valid records follow by more
- * than one batch, a log that ends below the commit index, a missing segment, and inconsistent records. Any other damage
- * is a torn tail left by a crash. It is copied to {@code <segment>.broken}, truncated, and reported by
- * {@link #tornTail}.
+ * <p>Opening the log reads and verifies all of it, and throws a {@link StorageException} if acknowledged data may be
+ * missing:
  *
- * <p>The first failure of a write, sync or segment switch is permanent, and every later call rethrows it. Nothing is
- * retried, because the operating system may discard a page that it failed to write. A full disk is not a failure if the
- * caller reserves space with {@link #makeRoom} before writing.
+ * <ul>
+ *   <li>Data is damaged before the last known sync, or in any segment but the last.
+ *   <li>Valid records lie more than {@link WalOptions#maxBatchBytes} beyond damaged data.
+ *   <li>The log ends before its commit index, a segment is missing, or records contradict each other.
+ * </ul>
  *
- * <p>If only the commit index has changed, {@link #sync} writes the hard state without waiting for the disk. Raft
- * treats the commit index as volatile (Figure 2), and it survives a crash of the process alone. The exception is the
- * first hard state that commits a snapshot, because that makes the snapshot take effect.
+ * <p>Any other damage is a torn tail, that is, an unsynced write that a crash interrupted. The segment is then copied
+ * to {@code <segment>.broken} and truncated, and {@link #tornTail} reports the damage.
+ *
+ * <p>After a failed write, sync or segment switch, the log is unusable, and every later call throws the same exception.
+ * Nothing is retried, because the operating system may have discarded the data that it failed to write. To survive a
+ * full disk, call {@link #makeRoom} before each write.
+ *
+ * <p>If only the commit index has changed, {@link #sync} writes it without waiting for the disk, because Raft does not
+ * require the commit index to be durable. It does wait if the new commit index covers a snapshot for the first time,
+ * because recovery ignores uncommitted snapshots.
  */
 public final class WalLogStore implements LogStore {
     private static final Logger LOG = LoggerFactory.getLogger(WalLogStore.class);
@@ -49,8 +55,9 @@ public final class WalLogStore implements LogStore {
     static final String BROKEN_SUFFIX = ".broken";
 
     /**
-     * The interval between checks that the current segment has not been deleted, and so the longest time that writes to
-     * a deleted log can be acknowledged. A check costs about a tenth of a short sync.
+     * The interval between checks that the current segment file has not been deleted. Writes to a deleted log may be
+     * acknowledged for at most this long. The check is not done on every sync, because it costs about a tenth of a
+     * short sync.
      */
     static final long PLACE_NANOS = 10_000_000;
 
@@ -79,7 +86,10 @@ public final class WalLogStore implements LogStore {
     private long lastIndex;
     private long lastTerm;
 
-    /** The index of the newest snapshot record, and below it the index of the newest durable one. */
+    /**
+     * The index of the newest snapshot recorded in the log. The next field is the index of the newest snapshot whose
+     * record has been synced.
+     */
     private long snapshotIndex;
 
     private long durableSnapshotIndex;
@@ -159,8 +169,8 @@ public final class WalLogStore implements LogStore {
     }
 
     /**
-     * Durably writes the recovered snapshot's record again, to supersede an uncommitted snapshot at the end of the log.
-     * A failure stops housekeeping.
+     * Appends and syncs the recovered snapshot's record again, so that a later recovery ignores an uncommitted snapshot
+     * at the end of the log. If this fails, the log's background worker is closed.
      */
     void repeatSnapshot(SnapshotMetadata snapshot) throws IOException {
         boolean done = false;
@@ -338,8 +348,9 @@ public final class WalLogStore implements LogStore {
     }
 
     /**
-     * Reserves disk space for the next bytes by writing zeros, because another process could take space that is merely
-     * free. The zeros are mostly overwritten before the next sync, so they add little disk I/O.
+     * Allocates disk space for the next write by filling it with zeros, and returns false if the disk is full. Checking
+     * the free space would not be enough, because another process could use it first. The zeros cause little disk I/O,
+     * because most are overwritten before the next sync.
      */
     private boolean reserve(long bytes) throws IOException {
         DiskFile file = segments.getLast().file();
@@ -360,8 +371,8 @@ public final class WalLogStore implements LogStore {
             if (!isLackOfSpace(e)) {
                 throw e;
             } else if (writer.flushedOffset() > syncedOffset) {
-                // Treat this as fatal. On NFS, the error may belong to the unsynced records, and their sync would not
-                // report it again.
+                // Fail permanently if there are unsynced records. On NFS, this error may really be about those records,
+                // and the next sync would not report it again.
                 throw new IOException("the disk got full while records were not synced (" + e.getMessage() + ")", e);
             }
             return false;
@@ -423,8 +434,8 @@ public final class WalLogStore implements LogStore {
                 index,
                 durableSnapshotIndex,
                 durableCommit);
-        // Keep the segment before the first one whose name is at or above the index, because it may contain the
-        // snapshot's record.
+        // Find the first segment that starts at or after the index, and keep the segment before it too. That earlier
+        // segment may contain the snapshot's record.
         int keepFrom = -1;
         int position = 0;
         for (Segment segment : segments) {
@@ -438,7 +449,8 @@ public final class WalLogStore implements LogStore {
         for (int i = 0; i < count; i++) {
             superfluous.add(segments.removeFirst());
         }
-        // Update the index first, so that a reader that finds a segment closed can see that it was released.
+        // Remove the segments from the entry index before they are closed. A concurrent reader that finds a closed
+        // segment can then tell that it was deleted on purpose.
         places.removeBefore(segments.getFirst());
         superfluous.forEach(housekeeping::delete);
     }
@@ -508,8 +520,8 @@ public final class WalLogStore implements LogStore {
     }
 
     /**
-     * Checks that the entries continue the log, so that nothing is written that opening would reject. Returns an upper
-     * bound on the size of their records.
+     * Checks that the entries have valid indexes and terms for appending to this log, because invalid entries would
+     * make the log unreadable at the next start. Returns an upper bound on the size of their records.
      */
     private long requireContinuation(List<Entry> entries) {
         long total = 0;
@@ -552,15 +564,18 @@ public final class WalLogStore implements LogStore {
         }
     }
 
-    /** Returns a sync mark for the current position, up to which everything must be durable. */
+    /**
+     * Returns the log's current position as a {@link SyncedMark}. All records up to that position must already be
+     * durable.
+     */
     private SyncedMark mark(boolean atTheEnd) {
         return new SyncedMark(
                 segments.getLast().name(), writer.offset(), lastIndex, lastTerm, writer.checksum(), atTheEnd);
     }
 
     /**
-     * Syncs first if the next bytes would exceed the batch limit. Opening relies on that limit to distinguish a torn
-     * tail from corruption.
+     * Syncs the log if writing the given number of bytes would leave more than {@code maxBatchBytes} unsynced. Recovery
+     * relies on that limit to distinguish a torn write from corruption.
      */
     private void keepWithinBatch(long bytes) throws IOException {
         if (writer.offset() - syncedOffset + bytes > options.maxBatchBytes()) {
@@ -618,11 +633,13 @@ public final class WalLogStore implements LogStore {
         long begin = options.clock().nanoTime();
         Housekeeping.Spare spare = housekeeping.take();
         if (spare == null) {
-            // A large write is synced in parts, so carry over the space that was reserved for its remainder.
+            // A large write may continue in the new segment, so allocate the space there that was reserved for the rest
+            // of it.
             long needed = LARGEST_HEAD_BYTES + Math.max(0, reservedBytes - syncedOffset);
             spare = createUnprepared(needed);
             if (spare == null) {
-                // Keep growing the current segment, while hasSpace() holds back new proposals.
+                // The disk is too full for a new segment, so keep appending to the current one. Meanwhile hasSpace()
+                // returns false, which blocks new proposals.
                 return;
             }
             preparedBytes = 0;
@@ -674,8 +691,8 @@ public final class WalLogStore implements LogStore {
     }
 
     /**
-     * Makes the spare file the current segment. Returns false, and keeps the old segment, if the disk has no space for
-     * the rename.
+     * Makes a preallocated file the current segment. Returns false, and keeps the current segment, if the disk is too
+     * full to rename the file.
      */
     private boolean moveTo(Housekeeping.Spare spare) throws IOException {
         Segment full = segments.getLast();

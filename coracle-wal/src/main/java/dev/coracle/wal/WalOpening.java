@@ -80,8 +80,8 @@ final class WalOpening {
         if (tail != null) {
             cutTail(disk, last, tail);
         }
-        // Rewrite the data after the last sync, because it may exist only in the page cache. That happens after a
-        // process crash, and after a failed sync, which marks the pages as clean.
+        // Write the data after the last known sync again, so that the following sync really stores it. The data may
+        // exist only in the page cache, and an earlier failed sync may have marked those pages as clean.
         rewrite(last.file(), own != null && own.segment().equals(last.name()) ? own.offset() : 0, records.end());
         last.file().sync();
         disk.syncDirectory(directory);

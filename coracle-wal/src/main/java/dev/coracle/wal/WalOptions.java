@@ -8,17 +8,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * The configuration of a write-ahead log. The defaults match etcd's where etcd has an equivalent setting.
  *
- * @param group the ID of the only group that the log stores
- * @param segmentBytes the size at which segments are preallocated. The log switches to a new segment after a sync that
- *     reaches this size
+ * @param group the ID of the Raft group whose log this is
+ * @param segmentBytes the size to which segment files are preallocated. The log switches to a new segment at the first
+ *     sync after the current one has reached this size
  * @param maxBatchBytes the maximum number of bytes written between two syncs, which also limits the size of a record.
- *     Damage that valid records follow by more than this is treated as corruption, so a log must not be opened with a
- *     smaller value than it was written with
+ *     Recovery uses this value to distinguish a torn write from corruption, so never open a log with a smaller value
+ *     than it was written with
  * @param lowSpaceBytes the free disk space below which {@link WalLogStore#hasSpace} returns false
- * @param metadata the bytes to store in each segment's header. An existing log with different metadata is rejected.
- *     Null stores nothing in a new log, and accepts any existing metadata
- * @param observer is notified of syncs and segment operations
- * @param clock measures the durations that are reported to the observer
+ * @param metadata the bytes to store in each segment's header. Opening an existing log fails if its metadata differs.
+ *     With null, a new log has no metadata, and an existing log's metadata is not checked
+ * @param observer the observer of syncs and segment operations
+ * @param clock the clock that measures the durations reported to the observer
  */
 public record WalOptions(
         long group,

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the raw records of a write-ahead log in file order without modifying it, for tools and tests.
  *
- * <p>Do not use it on a log that this process has open: closing a second handle would release the segment's lock, so
- * {@link dev.coracle.node.FileDisk} refuses to open one. Another process's log may be read while it is being written,
- * in which case its end may look like a torn tail.
+ * <p>Do not use this class on a log that is open in the same process. {@link dev.coracle.node.FileDisk} refuses to open
+ * a locked file twice, because closing the second handle would release the lock. You may read a log that another
+ * process is writing, but its last record may then appear incomplete.
  */
 public final class WalReader {
     private WalReader() {}
@@ -34,7 +34,8 @@ public final class WalReader {
         List<SegmentName> names;
         @Nullable SyncedMark mark;
         try {
-            // Read the mark before the segments, because another process may be extending the log.
+            // Read the last sync position before listing the segments, so that it cannot point past them if another
+            // process is appending.
             mark = SyncedFile.read(disk, directory);
             names = SegmentDirectory.names(disk, directory);
         } catch (IOException e) {

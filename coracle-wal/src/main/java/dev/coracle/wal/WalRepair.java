@@ -27,9 +27,10 @@ public final class WalRepair {
     private WalRepair() {}
 
     /**
-     * Moves all of a node's files into a new directory named {@code NAME.wiped-N}, with the first unused number. The
-     * new directory is created next to the data directory, or inside it if that is a separate volume. A subdirectory
-     * that is a link or a mount point stays, and only its files are {@linkplain Directories#moveContents moved}.
+     * Moves all of a node's files into a new directory named {@code NAME.wiped-N}, where NAME is the data directory's
+     * name and N is the first unused number. The new directory is created next to the data directory, or inside it if
+     * the data directory is a separate volume. A subdirectory that is a symbolic link or a mount point stays in place,
+     * and only its files are {@linkplain Directories#moveContents moved}.
      *
      * @return the new directory
      * @throws StorageException if the log is in use or an I/O operation fails; files moved before the failure are in
@@ -52,8 +53,8 @@ public final class WalRepair {
                 segments = SegmentDirectory.lock(disk, location.log(), SegmentDirectory.names(disk, location.log()));
             }
             if (!locks.isEmpty()) {
-                // Close the segments, because Windows cannot rename a directory with open files. The directory's lock
-                // still keeps members out.
+                // Close the segments, because Windows cannot rename a directory with open files. No node can start
+                // meanwhile, because the data directory's lock is still held.
                 SegmentDirectory.closeAll(segments);
             }
             return moveAside(disk, location);
@@ -66,14 +67,14 @@ public final class WalRepair {
     }
 
     /**
-     * Refuses to wipe only the log of a data directory. A node that kept its identity without its log could vote twice
-     * in a term.
+     * Throws an exception if the location is only the log of a node's data directory, rather than the whole data
+     * directory. A node that kept its identity but lost its log could vote twice in one term.
      */
     private static void requireWhole(Disk disk, WalLocation location) throws IOException, StorageException {
         Path parent = SegmentDirectory.parentOf(location.log());
         boolean named = location.isDataDirectory();
         if (WalLocation.name(parent).equals("log") && !disk.exists(parent.resolve(IDENTITY))) {
-            // A host's journal is one level deeper.
+            // A host keeps its shared log in log/wal, so its data directory is one level further up.
             named &= !location.log().equals(location.directory().resolve("wal"));
             parent = SegmentDirectory.parentOf(parent);
         }
@@ -117,16 +118,16 @@ public final class WalRepair {
     }
 
     /**
-     * Checks whether a file must not be moved. That includes the lock file, which has no content and which another
-     * process may be waiting for.
+     * Checks whether a file stays in place when a directory is wiped. That applies to the lock file, which another
+     * process may be waiting for, to {@code lost+found}, and to the results of earlier wipes.
      */
     private static boolean stays(String name) {
         return name.equals(LOCK) || name.equals(Directories.LOST_AND_FOUND) || name.contains(SUFFIX);
     }
 
     /**
-     * Creates the target directory on the same file system as the data, which is tested by renaming the new directory
-     * into place.
+     * Creates the directory that receives the wiped files, on the same file system as the data. It is placed next to
+     * the data directory if a test rename to there succeeds, and otherwise inside it.
      */
     private static Path newTarget(Disk disk, Path directory) throws IOException {
         Path absolute = directory.toAbsolutePath().normalize();

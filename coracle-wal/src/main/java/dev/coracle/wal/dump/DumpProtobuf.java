@@ -126,8 +126,9 @@ final class DumpProtobuf {
 
     private void skipBytes(int depth) throws IOException, EtcdReaderException {
         long length = rawVarint();
-        // Mimic Go's integer overflow. If the field's own size overflows, Go reports a negative length. If it overflows
-        // only inside a group or when added to the field's offset, Go fails with an index out of range.
+        // Reproduce the errors that integer overflow causes in etcd's Go code. If the size of this field overflows,
+        // etcd reports a negative length. If only the resulting offset overflows, or the field is inside a protobuf
+        // group, etcd fails with "index out of range".
         if (length < 0 || (depth == 0 && length > Long.MAX_VALUE - (at - tagAt))) {
             throw negativeLength();
         }

@@ -62,10 +62,13 @@ final class EtcdReader implements Closeable {
     private final EntryId start;
     private final WalSurvivors survivors = new WalSurvivors();
 
-    /** The number of records that the first pass has read. */
+    /** The number of records that {@link #readAll} has read. */
     private long records;
 
-    /** The running checksum after the first pass, which the second pass must reproduce. */
+    /**
+     * The running checksum at the end of {@link #readAll}. {@link #entries(Sink)} compares its own checksum with this
+     * one, to detect that the log has changed.
+     */
     private int checksum;
 
     private long entries;
@@ -110,7 +113,8 @@ final class EtcdReader implements Closeable {
     }
 
     /**
-     * Reads the whole log in the first pass. Call this only once.
+     * Scans the whole log, and returns everything that etcd would return except the entries themselves. Call this only
+     * once.
      *
      * @throws EtcdReaderException if etcd would panic
      */
@@ -180,8 +184,8 @@ final class EtcdReader implements Closeable {
     }
 
     /**
-     * Returns an empty result with an error. etcd discards everything that it read, after any error except a missing
-     * snapshot.
+     * Returns a result that has an error and no entries. Like etcd, this discards all entries that were read before the
+     * error.
      */
     private Result failed(String error, HardState known) {
         records = 0;
@@ -356,7 +360,7 @@ final class EtcdReader implements Closeable {
         List<Name> selected = names.subList(first, names.size());
         long last = 0;
         for (Name name : selected) {
-            // etcd accepts any sequence number after 0.
+            // Like etcd, skip the check for consecutive sequence numbers if the previous segment has the number 0.
             if (last != 0 && name.sequence != last + 1) {
                 throw notFound();
             }

@@ -3,8 +3,8 @@ package dev.coracle.wal.dump;
 import java.util.Arrays;
 
 /**
- * The characters that were added in Unicode 14 to 16. Go 1.19, whose output is imitated, uses Unicode 13 like Java 17,
- * but later Java versions know more characters.
+ * The characters that were added in Unicode 14 to 16. They must be escaped to match the output of Go 1.19, which knows
+ * only Unicode 13, whereas Java versions after 17 consider them printable.
  */
 final class LaterCharacters {
     /** The first and last code point of each range, in ascending order. */

@@ -3,10 +3,11 @@ package dev.coracle.wal.record;
 import java.util.zip.CRC32C;
 
 /**
- * A CRC-32C that can be resumed from any value. Each log record carries the checksum of all data up to and including
- * its own, so readers must resume the chain in the middle, which {@link CRC32C} does not support. This class instead
- * feeds a fresh instance four bytes that produce the desired state. Such bytes always exist, because four input bytes
- * map one-to-one to the 32-bit state.
+ * A CRC-32C checksum that can be resumed from any value. Each log record stores the checksum of all data up to and
+ * including that record, so a reader that starts in the middle of the log must resume from a stored value.
+ *
+ * <p>{@link CRC32C} cannot be set to a value directly. This class therefore resets it, and feeds it four bytes that are
+ * computed to produce the desired value.
  */
 public final class RunningChecksum {
     /** The Castagnoli polynomial, bits reversed: bit 31 is the coefficient of x^0. */
@@ -28,8 +29,8 @@ public final class RunningChecksum {
 
     /** Resumes a checksum chain from the given value. */
     public void start(int value) {
-        // The CRC state is the complement of the value. Reverse the 32 steps for four bytes. After each step, the top
-        // bit shows whether the polynomial was added, because only the polynomial can set that bit.
+        // Compute the four bytes by running the CRC backward for 32 bits from the desired state, which is the
+        // complement of the value. In each step, a set top bit means that the forward step XORed in the polynomial.
         int state = ~value;
         for (int bit = 0; bit < Integer.SIZE; bit++) {
             state = state < 0 ? ((state ^ POLYNOMIAL) << 1) | 1 : state << 1;

@@ -3,9 +3,11 @@ package dev.coracle.wal.record;
 import java.util.Arrays;
 
 /**
- * Determines which entry records of a log have not been overwritten. A record overwrites all earlier entries from its
- * index on. Only those truncation points are stored, so that a second pass can output the log without holding it in
- * memory:
+ * Determines which entry records in a write-ahead log have not been overwritten by later records. A record overwrites
+ * all
+ * earlier entries from its index on. The caller first scans the log and reports each such truncation. It can then read
+ * the
+ * log again and skip the overwritten entries, without holding the log in memory:
  *
  * <pre>
  *   record   1  2  3  4  5  6
@@ -14,8 +16,9 @@ import java.util.Arrays;
  */
 public final class WalSurvivors {
     /**
-     * The record numbers of the truncation points, and below them their log indexes. Both ascend, because a deeper
-     * truncation replaces earlier ones.
+     * The numbers of the records that overwrote earlier entries. The next field holds the log index from which each of
+     * them overwrote. Both arrays are ascending, because a truncation at a lower index supersedes earlier truncations
+     * at higher ones.
      */
     private long[] records = new long[16];
 
@@ -53,14 +56,14 @@ public final class WalSurvivors {
         end = record;
     }
 
-    /** Starts a new pass of {@link #contains} calls. */
+    /** Prepares for another scan of the log, in which {@link #contains} is called from the first record on. */
     public void rewind() {
         passed = 0;
     }
 
     /**
-     * Checks whether the entry in the given record is still part of the log. Records must be passed in order, and
-     * {@link #cut} must not be called during a pass.
+     * Checks whether the entry in the given record is still part of the log, that is, was not overwritten later. Call
+     * this in ascending record order, after all truncations have been reported with {@link #cut}.
      */
     public boolean contains(long record, long index) {
         while (passed < size && records[passed] <= record) {

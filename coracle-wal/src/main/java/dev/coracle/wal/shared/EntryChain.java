@@ -7,18 +7,21 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A group's consecutive entries: the older ones in files, the newer ones in memory. Not thread-safe. */
+/**
+ * The consecutive log entries of one Raft group. The older entries are in the group's files, and the newer ones are in
+ * memory. This class is not thread-safe.
+ */
 final class EntryChain {
     /** The terms of the entries, starting with the base, which is the entry before the first readable one. */
     private final TermIndex terms;
 
     /**
-     * The files that hold the older entries. The list is immutable and contiguous. Files contain only committed
-     * entries, and each ends after the base index.
+     * The files that hold the older entries, in index order and without gaps. The list is immutable. The files contain
+     * only committed entries, and each contains at least one entry that has not been compacted.
      */
     private List<EntryFile> files;
 
-    /** The in-memory entries, which are exactly those after both the base index and the files. */
+    /** The newest entries, which have not been moved to a file and are held in memory. */
     private List<Entry> tail;
 
     EntryChain(EntryId base) {
@@ -82,8 +85,8 @@ final class EntryChain {
     }
 
     /**
-     * Switches to the files that were written from an earlier copy of this chain, and drops the in-memory entries that
-     * they cover.
+     * Replaces the list of entry files with the one that background compaction has written, and drops the in-memory
+     * entries that those files now contain.
      */
     void adopt(List<EntryFile> written) {
         files = behindBase(written);
@@ -102,8 +105,8 @@ final class EntryChain {
     }
 
     /**
-     * Implements {@link dev.coracle.node.LogStore#lowestWithin}, assuming that all entries in a span have the same
-     * size.
+     * Implements {@link dev.coracle.node.LogStore#lowestWithin}. For entries in files, it estimates sizes from the
+     * average entry size of each block.
      */
     long lowestWithin(long low, long high, long bytes) {
         long left = bytes;

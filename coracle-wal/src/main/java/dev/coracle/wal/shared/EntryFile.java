@@ -3,12 +3,17 @@ package dev.coracle.wal.shared;
 import java.util.List;
 
 /**
- * The valid part of one file of a group's entries. The file may be longer, if a crash interrupted housekeeping.
+ * Describes the valid contents of one file of a Raft group's log entries. The file on disk may be longer if a crash
+ * interrupted a write.
  *
- * @param spans never empty; contiguous in both indexes and offsets, starting at offset 0
+ * @param spans the blocks of entries in the file. There is at least one, the first starts at offset 0, and there are no
+ *     gaps in offsets or log indexes
  */
 record EntryFile(List<Span> spans) {
-    /** The entries from {@code first} to {@code last}, in the bytes [start, end). They are read together. */
+    /**
+     * A block of consecutive entries in a file that is read as a unit. It holds the log indexes {@code first} to
+     * {@code last}, in the byte range [start, end).
+     */
     record Span(long first, long last, long start, long end) {}
 
     EntryFile {
@@ -27,7 +32,7 @@ record EntryFile(List<Span> spans) {
         return spans.get(spans.size() - 1).end();
     }
 
-    /** Returns the span that holds an index of this file. */
+    /** Returns the block of this file that contains the entry with the given log index. */
     Span spanOf(long index) {
         return spans.stream().filter(span -> index <= span.last()).findFirst().orElseThrow();
     }

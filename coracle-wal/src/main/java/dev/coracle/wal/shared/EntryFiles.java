@@ -16,8 +16,9 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * Reads and writes the files {@code groups/KEY/FIRST.entries}. A file is a version byte, followed by a length, a
- * checksum and the encoding of each entry. Files are open only during a call, so each thread needs one descriptor.
+ * Reads and writes the files that hold each Raft group's committed entries, named {@code groups/KEY/FIRST.entries}
+ * after the group's key and the file's first log index. A file starts with a version byte. Each entry follows as its
+ * length, checksum and encoding. Files are kept open only during a call, to save file descriptors.
  */
 final class EntryFiles {
     /** The size of the length and checksum that precede each entry in a file. */
@@ -48,8 +49,9 @@ final class EntryFiles {
     }
 
     /**
-     * Fails if a group that is not in the journal has entry files. The journal has then lost the group, which must not
-     * start empty.
+     * Throws an exception if the Raft group has entry files. Call this for a group that is unknown to the shared
+     * journal. Entry files would then mean that the journal has lost the group, which must not restart with an empty
+     * log.
      */
     void requireNone(long key) throws GroupStorageException {
         try {
@@ -70,9 +72,10 @@ final class EntryFiles {
     }
 
     /**
-     * Appends entries durably, and returns the group's updated list of files.
+     * Durably appends entries to a Raft group's files, and returns the updated list of files.
      *
-     * @param released the index up to which the group needs no entries; each file ends after it
+     * @param released the index up to which the group's log has been compacted; every file in {@code files} ends after
+     *     it
      * @param entries consecutive entries that follow those in {@code files}
      */
     List<EntryFile> append(long key, List<EntryFile> files, long released, List<Entry> entries)
@@ -108,14 +111,18 @@ final class EntryFiles {
         return file.length() < fileBytes && file.spanOf(released + 1).start() <= fileBytes / 32;
     }
 
-    /** Appends entries until the file is full, adds them to {@code spans}, and returns their number. */
+    /**
+     * Appends entries to a file until it is full, and returns the number of entries written. The newly written blocks
+     * are added to {@code spans}.
+     */
     private int appendToFile(long key, Path path, List<EntryFile.Span> spans, List<Entry> entries) throws IOException {
         boolean isNew = spans.isEmpty();
         long position = isNew ? 0 : spans.get(spans.size() - 1).end();
         int count = 0;
         try (DiskFile file = disk.open(path, isNew ? Disk.Mode.CREATE_OR_TRUNCATE : Disk.Mode.WRITE)) {
             requireLength(file, position);
-            // Leave extra space, because a span includes the whole entry that crosses its size limit.
+            // Make the buffer larger than the block size, because a block ends only after the entry that exceeds that
+            // size.
             FieldWriter out = new FieldWriter(spanBytes + spanBytes / 8);
             while (count < entries.size() && position < fileBytes) {
                 long first = entries.get(count).index();
@@ -145,7 +152,7 @@ final class EntryFiles {
         return count;
     }
 
-    /** Reads and verifies all entries of a span. */
+    /** Reads and verifies all entries in one block of an entry file. */
     List<Entry> read(long key, EntryFile file, EntryFile.Span span) throws GroupStorageException {
         Path path = pathOf(key, file.first());
         try (DiskFile open = openToRead(key, path)) {
@@ -206,8 +213,8 @@ final class EntryFiles {
                 if (!(e instanceof NoSuchFileException) || file.last() > group.coveredIndex()) {
                     throw failed(group.key(), "open", path, e);
                 }
-                // Infer a release from the missing file. Releases are not journaled, so the summary may still list
-                // deleted files.
+                // Treat the entries of the missing file as compacted. Compaction is not recorded in the journal, so the
+                // journal's snapshot may still list files that have been deleted.
                 group.release(0, file.last());
             }
         }

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes what {@link FieldWriter} wrote. No length is trusted before it is compared with the bytes that are left. */
+/**
+ * Decodes the fields that {@link FieldWriter} wrote. Each length is checked against the remaining input before it is
+ * used.
+ */
 final class FieldReader {
     private final ByteBuffer buffer;
 

@@ -16,16 +16,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The first step of a round of shared-log housekeeping, which copies each group's state and moves its committed entries
- * to the group's own files. Each group needs up to three syncs, so the groups in a batch are written in parallel. Only
- * the housekeeping thread uses this class, except for {@link #filedGroups}.
+ * Performs the first step of compacting the journal that all Raft groups share. It takes a point-in-time copy of each
+ * group's log, and moves the group's committed entries to its own files. Groups are processed in parallel batches,
+ * because each needs up to three syncs. Only the background compaction thread uses this class, except for
+ * {@link #filedGroups}.
  */
 final class Filing {
     private static final Logger LOG = LoggerFactory.getLogger(SharedHousekeeping.class);
 
     /**
-     * The maximum number of groups per batch. Between batches, housekeeping prepares the journal's next segment and
-     * deletes released files.
+     * The maximum number of Raft groups whose entries are moved to files in one batch. The limit lets other background
+     * work, such as preallocating segments and deleting files, run between batches.
      */
     private static final int BATCH_GROUPS = 64;
 
@@ -34,19 +35,19 @@ final class Filing {
     private final SharedLogOptions options;
     private final ParallelTasks parallel;
 
-    /** The last round whose groups were put into {@link #waiting}. */
+    /** The ID of the last journal compaction for which {@link #waiting} was filled. */
     private long listedRound;
 
-    /** The groups that this round has not finished, by key. */
+    /** The Raft groups that the current journal compaction has yet to process, by key. */
     private final Map<Long, GroupLog> waiting = new TreeMap<>();
 
     /**
-     * The group images (point-in-time copies) taken in this round, by key. They are cached because a group provides its
-     * image only once.
+     * The point-in-time copies of the groups' logs for the current journal compaction, by group key. They are kept here
+     * because each group hands out its copy only once.
      */
     private final Map<Long, GroupImage> images = new TreeMap<>();
 
-    /** The keys of the groups whose files could not be written in the last round. */
+    /** The keys of the Raft groups whose files could not be written during the previous journal compaction. */
     private final Set<Long> unwritable = new HashSet<>();
 
     private final AtomicLong filedGroups = new AtomicLong();
@@ -90,21 +91,21 @@ final class Filing {
     }
 
     /**
-     * Returns the copies of all groups' logs for the summary, in ascending key order. Call this after the round's last
-     * batch.
+     * Returns the point-in-time copies of all groups' logs in ascending key order, to be written as the journal's
+     * snapshot. Call this after the last batch of entries has been moved to files.
      */
     List<GroupImage> images() {
         return List.copyOf(images.values());
     }
 
-    /** Frees the images, once the summary is written. */
+    /** Discards the copies of the groups' logs, after the journal's snapshot has been written. */
     void endRound() {
         images.clear();
     }
 
     /**
-     * Selects the next groups to write, and completes those that need no write. A batch is limited to the size of one
-     * file, which bounds the memory for copies.
+     * Selects the next batch of groups whose entries will be moved to files. Groups with nothing to write are marked as
+     * done. A batch's entries are limited to the size of one entry file, to bound memory use.
      */
     private List<Append> nextBatch(long round) throws IOException {
         List<Append> batch = new ArrayList<>();
@@ -130,8 +131,8 @@ final class Filing {
     }
 
     /**
-     * Returns a group's image for this round, or null if the group did not exist when the round began. A group that had
-     * been dropped by then is removed.
+     * Returns a copy of the group's log as of the start of this journal compaction, or null if the group did not exist
+     * then. If the group had already been dropped, it is also removed from the store.
      */
     private @Nullable GroupImage imageOf(GroupLog group, long round) {
         GroupImage image = images.containsKey(group.key()) ? images.get(group.key()) : group.takeImage(round);
@@ -145,8 +146,8 @@ final class Filing {
     }
 
     /**
-     * Handles a group whose files cannot be written, by keeping its entries in the summary. The group fails if this
-     * happens again in the next round.
+     * Handles a group whose entry files cannot be written. Its entries are stored in the journal's snapshot instead. If
+     * writing fails again in the next compaction, the group is marked as failed.
      */
     private void onUnwritable(GroupLog group, GroupStorageException failure) {
         if (unwritable.add(group.key())) {

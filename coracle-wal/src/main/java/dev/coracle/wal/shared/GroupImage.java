@@ -6,10 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A point-in-time copy of a group's log, as stored in a summary (the shared journal's snapshot).
+ * A point-in-time copy of one Raft group's log, as stored in the shared journal's snapshot.
  *
- * @param snapshots the snapshot records, by ascending index
- * @param received a leader's snapshot that is not committed yet, or null
+ * @param snapshots the metadata of the group's own snapshots, in ascending index order
+ * @param received a snapshot from the group's leader that is not committed yet, or null
  */
 record GroupImage(
         long key,
@@ -18,9 +18,11 @@ record GroupImage(
         EntryChain chain,
         @Nullable Received received) {
     /**
-     * Returns a copy without the committed entries up to the given index; this instance must not be used afterward.
-     * This is safe because the records that made those entries obsolete reach the journal before the summary is
-     * recorded.
+     * Returns a copy of this log without the committed entries up to the given index. This instance must not be used
+     * afterward.
+     *
+     * <p>The entries may have been compacted after this copy was taken. Omitting them is still safe, because the
+     * journal records that made them obsolete become durable before the journal's snapshot takes effect.
      */
     GroupImage releasedUpTo(long index) {
         long base = Math.min(index, state.commit());

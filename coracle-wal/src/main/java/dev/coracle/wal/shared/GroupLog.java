@@ -11,11 +11,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The in-memory state of one group's log. This class is thread-safe, and performs no I/O.
+ * The in-memory state of one Raft group's log in the shared log store. This class is thread-safe, and performs no I/O.
  *
- * <p>Each change is tagged with the current <em>round</em> of housekeeping. The first change in a round saves a copy
- * (image) of the group. Housekeeping thus sees all groups as of the round's start, without any write having to visit
- * every group.
+ * <p>Each compaction of the shared journal, called a round, needs the state of all groups as of its start. This class
+ * provides that by copy-on-write. Every change is passed the current round, and the first change in a new round first
+ * saves a copy of the log.
  */
 final class GroupLog {
     /** The maximum number of snapshot records to retain, even if the group releases no entries. */
@@ -23,10 +23,15 @@ final class GroupLog {
 
     private final long key;
 
-    /** Invariant: the commit index lies between the base and the last index of {@link #chain}. */
+    /**
+     * The group's hard state. Its commit index is always between the base index and the last index of {@link #chain}.
+     */
     private HardState state = HardState.EMPTY;
 
-    /** Invariant: sorted by index, and each record matches an entry or the base of {@link #chain}. */
+    /**
+     * The metadata of the group's snapshots, sorted by index. Each snapshot's index and term match an entry of
+     * {@link #chain}, or the entry just before its first one.
+     */
     private final List<SnapshotMetadata> snapshots = new ArrayList<>();
 
     private EntryChain chain = new EntryChain(SnapshotMetadata.EMPTY.id());
@@ -34,19 +39,25 @@ final class GroupLog {
     /** An uncommitted snapshot from the leader, or null. Its index is always above the commit index. */
     private GroupImage.@Nullable Received received;
 
-    /** The last round for which an image was saved, or in which the group was created. */
+    /**
+     * The ID of the last journal compaction for which a copy of this log was saved, or during which the group was
+     * created.
+     */
     private long imageRound;
 
     private @Nullable GroupImage image;
 
-    /** The round in which the group was dropped, or {@link Long#MAX_VALUE}. */
+    /**
+     * The ID of the journal compaction that was current when the group was dropped, or {@link Long#MAX_VALUE} if it has
+     * not been dropped.
+     */
     private long droppedRound = Long.MAX_VALUE;
 
     private @Nullable GroupStorageException failure;
 
     /**
-     * The highest index up to which entries were released for deletion. Invariant: a durable, committed snapshot record
-     * covers it.
+     * The index up to which entries may be deleted from disk. A committed snapshot whose record is durable always
+     * covers this index.
      */
     private long releasedIndex;
 
@@ -70,9 +81,11 @@ final class GroupLog {
     }
 
     /**
-     * Appends entries and then a hard state. Nothing changes if they do not continue the log.
+     * Appends entries and then a hard state. If the entries do not continue the log, an exception is thrown and nothing
+     * changes.
      *
-     * @return false if no sync is needed, because only the commit index changed and it covers no new snapshot
+     * @return true if the change must be synced. That is always so unless it only advances the commit index, without
+     *     committing a new snapshot
      */
     synchronized boolean append(long round, HardState next, List<Entry> entries) {
         beforeChange(round);
@@ -150,7 +163,7 @@ final class GroupLog {
         return true;
     }
 
-    /** Forgets the entries up to an index, and tells whether files may have become unused. */
+    /** Discards the entries up to the given index, and returns true if some entry files may now be deletable. */
     synchronized boolean release(long round, long index) {
         if (index <= chain.baseIndex()) {
             // The entries are already gone, possibly because a leader's snapshot replaced the log. Their files may
@@ -184,7 +197,8 @@ final class GroupLog {
     }
 
     /**
-     * Returns the files that recovery needs, or null while a crash could still restore an earlier version of the log.
+     * Returns the entry files that must be kept, or null if no file may be deleted now. The result is null if the group
+     * has been dropped, or if a crash could still undo the snapshot that made older files obsolete.
      */
     synchronized @Nullable List<EntryFile> neededFiles() {
         return !isDropped() && chain.baseIndex() <= releasedIndex ? chain.files() : null;
@@ -218,7 +232,10 @@ final class GroupLog {
         return droppedRound < round;
     }
 
-    /** Returns the group as it was when a round began, or null if it did not exist. Called once in each round. */
+    /**
+     * Returns a copy of this log as of the start of the given journal compaction, or null if the group did not exist
+     * then. Call this only once per compaction.
+     */
     synchronized @Nullable GroupImage takeImage(long round) {
         saveImage(round);
         GroupImage taken = image;
@@ -252,7 +269,10 @@ final class GroupLog {
         return chainOf(index).fileOf(index);
     }
 
-    /** Returns the file that holds the page's next entry. If no file does, fills the page from memory instead. */
+    /**
+     * Continues a read that is being collected in {@code page}. If its next entry is in a file, this method returns
+     * that file for the caller to read. Otherwise it adds the in-memory entries to {@code page}, and returns null.
+     */
     synchronized @Nullable EntryFile fillOrLocate(Page page) {
         EntryChain source = chainOf(page.next());
         if (page.next() >= source.tailIndex()) {

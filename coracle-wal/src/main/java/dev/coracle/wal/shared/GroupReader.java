@@ -11,7 +11,10 @@ import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads and recovers single groups. Any thread may use it, and it holds no lock while it waits for the disk. */
+/**
+ * Reads and recovers the logs of individual Raft groups in the shared log store. This class is thread-safe, and holds
+ * no lock during disk I/O.
+ */
 final class GroupReader {
     private static final Logger LOG = LoggerFactory.getLogger(GroupReader.class);
 

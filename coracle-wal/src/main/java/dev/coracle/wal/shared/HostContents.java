@@ -19,13 +19,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A read-only, point-in-time view of a host's shared log, validated as when the log is opened. It takes no lock. Files
- * that a running host deletes meanwhile look damaged, so a caller should read again before reporting damage.
+ * A read-only, point-in-time view of the log that all Raft groups on a host share. It performs the same validation as
+ * opening the log, but takes no lock. If the host is running, it may delete files during the read, which makes them
+ * look damaged. A caller should therefore retry before it reports damage.
  */
 public final class HostContents {
     private static final int PAGE_BYTES = 1 << 20;
 
-    /** The maximum number of attempts to read the log, because a running host may replace the summary meanwhile. */
+    /**
+     * The maximum number of attempts to read the log. An attempt can fail if a running host replaces the journal's
+     * snapshot during the read.
+     */
     private static final int ATTEMPTS = 3;
 
     private final Disk disk;
@@ -49,8 +53,8 @@ public final class HostContents {
                 || disk.attributes(disk.realPath(directory)).kind() != Disk.Attributes.Kind.DIRECTORY) {
             return false;
         }
-        // A standalone member's custom log store may have subdirectories of any name, but only a standalone member has
-        // "snap" at the top level.
+        // A top-level "snap" directory identifies a standalone member. Check for it, because such a member's custom log
+        // store could happen to use the same directory names as a host.
         boolean hasJournal = disk.exists(layout.journal()) && !disk.exists(directory.resolve("snap"));
         return disk.exists(layout.groups())
                 ? hasJournal || disk.exists(layout.group(HostStorage.ROOT)) || disk.exists(layout.summaries())
@@ -58,9 +62,9 @@ public final class HostContents {
     }
 
     /**
-     * Reads the summary and the journal.
+     * Reads a host's shared log, which consists of the journal and its latest snapshot.
      *
-     * @throws StorageException if they are damaged or missing, so that the host would not start
+     * @throws StorageException if either is damaged or missing, so that the host would not start
      */
     public static HostContents read(Disk disk, Path directory) throws StorageException {
         for (int attempt = 1; ; attempt++) {
@@ -116,9 +120,10 @@ public final class HostContents {
     }
 
     /**
-     * Returns a replica's log, which is empty for an unknown key.
+     * Returns the log of the replica with the given key, or an empty log if the key is unknown.
      *
-     * @throws GroupStorageException if a file or the snapshot that it needs is missing, or that snapshot is damaged
+     * @throws GroupStorageException if an entry file or the snapshot that the replica needs is missing, or that
+     *     snapshot is damaged
      */
     public LogContents log(long key) throws GroupStorageException {
         GroupLog group = groups.getOrDefault(key, new GroupLog(key, 0));

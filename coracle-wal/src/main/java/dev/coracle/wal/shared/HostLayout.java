@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 
 /**
- * The paths of the shared log and of the replicas.
+ * The directory layout of a host: the paths of the log that its replicas share, and of each replica's own files.
  *
  * @param directory the host's data directory
  */

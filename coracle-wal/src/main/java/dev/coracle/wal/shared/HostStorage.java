@@ -21,12 +21,12 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The storage of a host's replicas: one {@link SharedLogStore}, and a directory for each replica, identified by its
- * key. Each replica gets its own log and snapshot views, which it addresses as group 0. The caller must hold the lock
- * on the host's directory. Thread-safe.
+ * The storage of all Raft replicas on a host. It consists of one {@link SharedLogStore} and a directory for each
+ * replica. A replica is identified by a numeric key, and gets its own {@code LogStore} and {@code SnapshotStore}, in
+ * which its group ID is always 0. The caller must hold the lock on the host's directory. This class is thread-safe.
  */
 public final class HostStorage implements AutoCloseable {
-    /** The key of the root group. */
+    /** The key of the root group, which is the internal Raft group that manages the cluster of hosts. */
     public static final long ROOT = 0;
 
     /** The commit index and last index of a replica's log. */
@@ -41,8 +41,8 @@ public final class HostStorage implements AutoCloseable {
     private final Executor helpers;
 
     /**
-     * The latest log view for each key; no other view of that key is open. Guarded by {@code this}, like the fields
-     * below.
+     * The most recently opened log of each replica, by key. Any earlier log of the same replica has been closed. This
+     * field and those below are guarded by {@code this}.
      */
     private final Map<Long, LogView> views = new HashMap<>();
 
@@ -67,7 +67,10 @@ public final class HostStorage implements AutoCloseable {
         this.options = options;
     }
 
-    /** Returns a replica's directory, which is laid out like a member's and need not exist. */
+    /**
+     * Returns the path of a replica's directory, which may not exist yet. It has the same layout as a standalone
+     * member's data directory.
+     */
     public Path directoryOf(long key) {
         return layout.group(key);
     }
@@ -77,19 +80,24 @@ public final class HostStorage implements AutoCloseable {
         return new SnapshotView(disk, layout.snapshots(key));
     }
 
-    /** Returns a replica's snapshot files for a disk state machine, and creates their directory immediately. */
+    /**
+     * Returns a replica's snapshot store as a {@link FileSnapshotStore}, for a state machine that keeps its data on
+     * disk. Unlike {@link #snapshots}, this creates the snapshot directory immediately.
+     */
     public FileSnapshotStore snapshotFiles(long key) throws StorageException {
-        // Open the journal first, because a new journal is refused if a replica's directory already exists.
+        // Open the shared log before creating the replica's directory. Creating a new shared log fails if any replica
+        // directory exists, because that suggests that the log was lost.
         log();
         return FileSnapshotStore.open(disk, layout.snapshots(key), LogView.GROUP);
     }
 
     /**
-     * Recovers a replica's log, which is empty for a new key, and deletes its unfinished snapshots. Closing the result
-     * leaves the shared log open. It also closes an earlier view of the key, whose replica can then write no more.
+     * Opens and recovers a replica's log, and deletes the replica's unfinished snapshots. The log is empty if the key
+     * is new. If the replica's log was opened before, that earlier instance is closed. Closing the returned log does
+     * not close the shared log.
      *
-     * <p>The housekeeping of {@link #ROOT}'s view is that of the shared log. It throws when the journal has failed, so
-     * that the root group stops. The other views have no housekeeping.
+     * <p>Only the log of {@link #ROOT} has a {@code housekeeping()} worker, which does the background work for the
+     * whole shared log. That worker throws an exception if the shared log fails, which stops the root group.
      *
      * @throws GroupStorageException if this replica's files are damaged or missing
      * @throws StorageException if the shared log cannot be opened, or has failed
@@ -142,8 +150,8 @@ public final class HostStorage implements AutoCloseable {
     }
 
     /**
-     * Returns the sorted keys that have a log or a directory. A disk state machine's directory exists before its first
-     * log record.
+     * Returns the sorted keys of the replicas that have a log or a directory. This can include more replicas than
+     * {@link #keys}, because an on-disk state machine creates its directory before the first log record is written.
      */
     public List<Long> keysWithFiles() throws StorageException {
         SortedSet<Long> keys = new TreeSet<>(keys());
@@ -158,8 +166,8 @@ public final class HostStorage implements AutoCloseable {
     }
 
     /**
-     * Durably drops a replica, which must have stopped. Housekeeping, or else the next start, deletes its directory.
-     * The key must not be used again.
+     * Durably deletes a replica's log. The replica must have stopped, and its key must not be used again. Its directory
+     * is deleted later, in the background or at the next start.
      */
     public void drop(long key) throws StorageException {
         SharedLogStore shared = log();

@@ -9,20 +9,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write-ahead log that all groups share. It batches their records into entries of a {@link WalLogStore}. The first
- * failure is permanent. This class is not thread-safe, except for {@link #hasFailed}, {@link #requireUsable} and
- * {@link #abort}.
+ * The write-ahead log that all Raft groups on a host share. It packs the groups' records into the entries of a
+ * {@link WalLogStore}. After any failure, it refuses all further writes. This class is not thread-safe, except for
+ * {@link #hasFailed}, {@link #requireUsable} and {@link #abort}.
  */
 final class Journal {
     /** The term of all entries of the journal. */
     static final long TERM = 1;
 
     /**
-     * The size of the journal entries into which the records of one sync are split, unless a single record is larger.
+     * The maximum size of a journal entry. Pending records are split into entries of this size, and a larger record
+     * gets an entry of its own.
      */
     private static final int ENTRY_BYTES = 1 << 20;
 
-    /** An upper bound for the log's overhead for the last, partly filled entry and for a summary record. */
+    /**
+     * An upper bound on the bytes that the underlying log adds for one journal entry's header and one snapshot record.
+     */
     private static final int SLACK_BYTES = 512;
 
     private final WalLogStore wal;
@@ -30,22 +33,22 @@ final class Journal {
     private final int entryBytes;
 
     /**
-     * The journal entry that is being built. Invariant: it is empty or starts with the format version, and the log has
-     * space for it.
+     * The journal entry that is being built from pending records. If it is not empty, it starts with the format
+     * version, and disk space has already been reserved for it.
      */
     private final FieldWriter next = new FieldWriter();
 
     private long lastIndex;
 
     /**
-     * The index of the last durable entry. The journal's commit index never exceeds it, because the log refuses to open
-     * if a commit index survives a crash and its entry does not.
+     * The index of the last synced journal entry. The commit index that is written to the journal never exceeds it.
+     * Otherwise a crash could keep the commit index but lose its entry, and the log would refuse to open.
      */
     private long syncedIndex;
 
     /**
-     * The total size of the records after the last recorded summary, counting an extra
-     * {@link JournalRecords#HEAP_BYTES} for each.
+     * The estimated heap size of the records that were written since the journal's last snapshot. Each record counts as
+     * its size plus {@link JournalRecords#HEAP_BYTES}.
      */
     private long weight;
 
@@ -85,7 +88,8 @@ final class Journal {
 
     boolean makeRoom(long bytes) throws StorageException {
         long total = next.size() + bytes;
-        // Two consecutive entries hold at least entryBytes together, which bounds the number of their headers.
+        // Add the header overhead for each journal entry that these records may be split into. Any two consecutive
+        // entries hold at least entryBytes together, which limits their number.
         long needed = total + (total / entryBytes + 1) * SLACK_BYTES;
         try {
             return wal.makeRoom(walGroup, needed);
@@ -123,8 +127,8 @@ final class Journal {
     }
 
     /**
-     * Makes all records durable, and returns the index for a new summary. That index covers all records, and no earlier
-     * summary has used it.
+     * Syncs all records, and returns the journal index at which to take the next snapshot of the journal. That index
+     * covers all records so far, and is higher than the index of any earlier snapshot.
      */
     long cut() throws StorageException {
         begin(0);
@@ -132,9 +136,12 @@ final class Journal {
         return lastIndex;
     }
 
-    /** Records the summary at {@code index}, whose file is durable, and releases the entries that it covers. */
+    /**
+     * Records that the journal's snapshot at {@code index} is complete, and allows the journal entries that it covers
+     * to be deleted. The snapshot's file must already be durable.
+     */
     void recordSummary(long index, long coveredWeight) throws StorageException {
-        // Flush the pending records, so that they share the sync of the summary record.
+        // Write the pending records first, so that the sync of the snapshot record makes them durable too.
         flush();
         try {
             wal.append(walGroup, new HardState(TERM, 0, syncedIndex), List.of());

@@ -8,14 +8,20 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** The format of a journal entry: a version byte, then records. Each is a type byte, a group's key and a body. */
+/**
+ * Encodes and replays the records in the journal that all Raft groups share. A journal entry consists of a version byte
+ * followed by records. Each record consists of a type byte, the group's key and a body.
+ */
 final class JournalRecords {
     static final int VERSION = 1;
 
     /** The size of a record's type and key. */
     static final int HEAD_BYTES = 9;
 
-    /** The assumed heap overhead per record, which keeps many tiny entries from exhausting memory. */
+    /**
+     * The estimated heap overhead of one record. It is added to each record's size, so that a limit on the journal's
+     * size also bounds the memory used by many tiny entries.
+     */
     static final int HEAP_BYTES = 48;
 
     private static final int ENTRY = 1;

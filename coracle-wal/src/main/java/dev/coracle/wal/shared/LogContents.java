@@ -30,7 +30,7 @@ public record LogContents(
         void read(long from, long to, WalContents.EntrySink sink) throws StorageException, IOException;
     }
 
-    /** Describes a member's own log. The entries can be read until {@code log} is closed. */
+    /** Returns a view of a standalone member's write-ahead log. Its entries can be read until {@code log} is closed. */
     public static LogContents of(WalLocation location, WalContents log) {
         return new LogContents(
                 log.hardState(),

@@ -23,7 +23,10 @@ import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens a shared log: reads the summary, replays the journal, and cuts the groups' files to their valid lengths. */
+/**
+ * Opens the log that all Raft groups on a host share. It loads the journal's latest snapshot, replays the journal, and
+ * truncates each group's entry files to their valid lengths.
+ */
 final class Opening {
     private static final Logger LOG = LoggerFactory.getLogger(Opening.class);
 
@@ -109,7 +112,10 @@ final class Opening {
         }
     }
 
-    /** Applies the journal's entries to the groups, and returns their {@linkplain Journal#weight weight}. */
+    /**
+     * Replays the journal's entries into the groups' logs, and returns the
+     * {@linkplain Journal#weight estimated heap size} of their records.
+     */
     private long replay(WalLogStore wal, long first, long last) throws StorageException {
         long weight = 0;
         long next = first;
@@ -129,7 +135,10 @@ final class Opening {
         return weight;
     }
 
-    /** Deletes the files left by an interrupted housekeeping round. Nothing is deleted from a group that has failed. */
+    /**
+     * Deletes the files that an interrupted compaction left behind. The files of a group that has failed are left
+     * untouched.
+     */
     private void tidy(EntryFiles files) throws StorageException {
         try {
             // An earlier start may have created the directory, and failed before it synced the parent.

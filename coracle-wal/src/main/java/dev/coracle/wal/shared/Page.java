@@ -30,7 +30,10 @@ final class Page {
         return entries;
     }
 
-    /** Adds as many of the given consecutive entries as fit. They must start at or before {@link #next}. */
+    /**
+     * Adds entries from {@code source} to the result, starting at index {@link #next}, until the result is full. The
+     * source must be consecutive, and must not start after that index.
+     */
     void fill(List<Entry> source) {
         while (!isFull() && !source.isEmpty() && next - source.get(0).index() < source.size()) {
             Entry entry = source.get((int) (next - source.get(0).index()));

@@ -6,8 +6,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs I/O-bound tasks in parallel. The calling thread works through the tasks itself, while helper threads take those
- * that it has not started. The caller therefore never depends on an overloaded executor.
+ * Runs I/O-bound tasks in parallel. The calling thread runs tasks itself, and helper threads from an executor take any
+ * that it has not started yet. All tasks therefore complete even if the executor is saturated.
  */
 final class ParallelTasks {
     /** The maximum number of helper threads, each of which also needs a file descriptor. */
@@ -27,8 +27,8 @@ final class ParallelTasks {
     private int called;
 
     /**
-     * Whether a submitted helper has not started yet. Each helper submits the next, so that they do not fill the
-     * executor's queue.
+     * Whether a helper task has been submitted to the executor but has not started yet. The next helper is submitted
+     * only after that one has started, so that helpers do not fill the executor's queue.
      */
     private boolean helperIsComing;
 
@@ -114,8 +114,8 @@ final class ParallelTasks {
     }
 
     /**
-     * Waits until no task is running. It uses a monitor, which works even on a full heap. An interrupt is preserved but
-     * does not end the wait.
+     * Waits uninterruptibly until no task is running, and preserves the interrupt flag. It uses {@code Object.wait},
+     * which allocates nothing and so works even if the heap is full.
      */
     private synchronized void awaitRunning() {
         boolean interrupted = false;

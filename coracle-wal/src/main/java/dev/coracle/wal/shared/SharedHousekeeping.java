@@ -11,14 +11,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The background worker that compacts the shared journal in rounds. A round moves committed entries to their groups'
- * files, one batch per iteration, and then writes a summary of the rest. Released files are deleted immediately,
- * because a round itself needs disk space. This worker also runs the journal's own housekeeping.
+ * The background worker that compacts the journal that all Raft groups share. Each compaction, called a round, moves
+ * the groups' committed entries to their own files, and then writes the remaining state as a snapshot of the journal.
+ *
+ * <p>The worker also deletes obsolete entry files. It does so without waiting for a round, because a round needs free
+ * disk space. In addition, it runs the background work of the journal's write-ahead log.
  */
 final class SharedHousekeeping implements Agent {
     /**
-     * The phase of the current round. The storage thread advances from IDLE and WRITTEN, and this worker from the other
-     * phases.
+     * The phase of the current journal compaction. The storage thread makes the transitions out of IDLE and WRITTEN,
+     * and the background worker makes all others.
      */
     enum Phase {
         IDLE,
@@ -42,7 +44,10 @@ final class SharedHousekeeping implements Agent {
 
     private volatile Phase phase = Phase.IDLE;
 
-    /** The journal index of the current round, which also identifies it. Changes only in the phase IDLE. */
+    /**
+     * The journal index up to which the current compaction runs, which also serves as that compaction's ID. It changes
+     * only in the phase IDLE.
+     */
     private volatile long round;
 
     private volatile Runnable wakeUp = () -> {};
@@ -82,8 +87,8 @@ final class SharedHousekeeping implements Agent {
     }
 
     /**
-     * Starts a housekeeping round. The journal must be durable up to {@code index}, and the groups must reflect exactly
-     * those records.
+     * Starts compacting the journal up to {@code index}. The journal must be durable up to that index, and the groups'
+     * in-memory logs must contain exactly the records up to it.
      */
     void begin(long index) {
         round = index;
@@ -91,7 +96,7 @@ final class SharedHousekeeping implements Agent {
         wakeUp.run();
     }
 
-    /** Notes that the journal has durably recorded this round's summary. */
+    /** Tells this worker that the journal snapshot which it wrote is now durably recorded in the journal. */
     void recorded() {
         phase = Phase.RECORDED;
         wakeUp.run();
@@ -141,15 +146,16 @@ final class SharedHousekeeping implements Agent {
         try {
             return turn(nowNanos);
         } catch (RuntimeException | Error e) {
-            // Fail the journal: the round may have lost the copy of a group's log, and its summary would then omit that
-            // group.
+            // Mark the whole journal as failed. The error may have lost the copy of a group's log, and the journal's
+            // next snapshot would then omit that group.
             journal.abort();
             throw e;
         }
     }
 
     private int turn(long nowNanos) {
-        // Read the phase first. A round seen here started after its dropped groups were added to untidy.
+        // Read the phase before draining "untidy". That ensures that the files of groups dropped before a compaction
+        // began are deleted before that compaction proceeds.
         Phase now = phase;
         int work = journalWork.doWork(nowNanos);
         for (Map.Entry<Long, GroupLog> next = untidy.pollFirstEntry(); next != null; next = untidy.pollFirstEntry()) {

@@ -5,18 +5,18 @@ import dev.coracle.wal.WalOptions;
 /**
  * The thresholds of a {@link SharedLogStore}.
  *
- * @param journal the options of the shared write-ahead log
- * @param summaryBytes the journal growth after which housekeeping writes a summary (a snapshot of the journal);
- *     {@link SharedLogStore#makeRoom} refuses writes at twice this size. Each record's heap overhead counts too.
- * @param fileBytes the size at which a group starts a new entry file. A new file is also started once 1/32 of this size
- *     has been released from the current file.
- * @param minFilingBytes the total size that a group's committed entries must reach before they are moved from the
- *     summary to the group's files
+ * @param journal the options of the journal, which is the write-ahead log that all groups share
+ * @param summaryBytes the amount of new journal data, including a heap overhead per record, that triggers a compaction
+ *     of the journal. {@link SharedLogStore#makeRoom} refuses writes at twice this amount
+ * @param fileBytes the size at which a group starts a new entry file. It also starts a new file once the obsolete
+ *     entries in the current file exceed 1/32 of this size
+ * @param minFilingBytes the minimum total size of a group's committed entries for a compaction to move them to the
+ *     group's own files. Smaller amounts are stored in the journal's snapshot
  */
 public record SharedLogOptions(WalOptions journal, long summaryBytes, int fileBytes, int minFilingBytes) {
     /**
-     * The default options: the journal's defaults, a summary every 32 MiB, and entry files of 8 MiB that grow by at
-     * least 2 KiB at a time.
+     * The default options. They use the default write-ahead log options, compact the journal every 32 MiB, and use
+     * entry files of 8 MiB that grow by at least 2 KiB at a time.
      */
     public static final SharedLogOptions DEFAULTS = of(WalOptions.DEFAULTS, Long.MAX_VALUE);
 
@@ -28,10 +28,10 @@ public record SharedLogOptions(WalOptions journal, long summaryBytes, int fileBy
     }
 
     /**
-     * Returns the defaults, scaled down so that a round covers at most one segment, and the entries in memory take at
-     * most an eighth of the heap.
+     * Returns the default options, scaled down if necessary for the given segment size and heap size. The journal is
+     * then compacted at least once per segment, and the entries in memory use at most an eighth of the heap.
      *
-     * @param heapBytes 0 if the size of the heap is unknown
+     * @param heapBytes the size of the heap, or 0 if it is unknown
      */
     public static SharedLogOptions of(WalOptions journal, long heapBytes) {
         long share = heapBytes == 0 ? Long.MAX_VALUE : heapBytes / 16;

@@ -18,20 +18,20 @@ import java.util.concurrent.Executor;
 import java.util.function.LongFunction;
 
 /**
- * Stores the logs of many groups so that they share each sync. All records go to one journal and stay in memory, until
- * {@linkplain #housekeeping housekeeping} has moved them to the groups' files or into a summary (a snapshot of the
- * journal).
+ * Stores the logs of many Raft groups in one write-ahead log, the journal, so that a single sync serves all of them.
+ * Records are also kept in memory until {@linkplain #housekeeping background compaction} has moved them to each group's
+ * own files or into a snapshot of the journal.
  *
- * <p>A {@link GroupStorageException} affects one group, and the others can continue. Any other {@link StorageException}
- * is a failure of the journal, and every later write throws it again.
+ * <p>A {@link GroupStorageException} affects only one group, and the others can continue. Any other
+ * {@link StorageException} is a failure of the journal, and every later write throws it again.
  *
- * <p>A group exists once it has a record. Its key must not be reused after {@link #drop}. Committed entries cannot be
+ * <p>A group is created by its first write. Its key must not be reused after {@link #drop}. Committed entries cannot be
  * replaced, and a commit index must not exceed the group's last index.
  */
 public final class SharedLogStore implements LogStore {
     /**
-     * The number of dropped groups that triggers a housekeeping round, because only a round removes their entries from
-     * the journal.
+     * The number of dropped groups that triggers a compaction of the journal. Only a compaction removes a dropped
+     * group's entries from the journal.
      */
     private static final int DROPS_PER_ROUND = 64;
 
@@ -42,27 +42,25 @@ public final class SharedLogStore implements LogStore {
     private final SharedLogOptions options;
 
     /**
-     * Guarded by this store's monitor, like the fields below. Invariant: whenever the monitor is free and the journal
-     * has not failed, the groups hold exactly the records that were added to it. An {@link Error} can strike between
-     * any two steps of a change, so it always fails the journal.
+     * The write-ahead log that all groups share. This field and those below are guarded by this store's monitor.
+     *
+     * <p>The groups' in-memory logs must always match the records added to the journal. An {@link Error} in the middle
+     * of a change could break that invariant, so any {@code Error} marks the journal as failed.
      */
     private final Journal journal;
 
     /** Whether a record was added since the last sync that {@link #sync} must make durable. */
     private boolean mustSync;
 
-    /**
-     * The size of the journal's records not yet covered by a summary, including heap overhead, when the current round
-     * began.
-     */
+    /** The estimated heap size of the journal records that the current compaction covers. */
     private long roundWeight;
 
-    /** The number of groups dropped since the current housekeeping round began. */
+    /** The number of groups dropped since the last journal compaction began. */
     private int drops;
 
     /**
-     * Housekeeping's progress counter when {@link #makeRoom} last refused a write. It stops increasing if housekeeping
-     * or the storage thread hangs.
+     * The number of group file writes that background compaction had completed when {@link #makeRoom} last refused a
+     * write. It serves as a progress indicator, and stops increasing if compaction or the storage thread hangs.
      */
     private volatile long filedAtRefusal;
 
@@ -84,16 +82,16 @@ public final class SharedLogStore implements LogStore {
     }
 
     /**
-     * Opens or creates a shared log, and locks it until it is closed. A group with a damaged file does not prevent
-     * opening; that group fails when it is recovered or read.
+     * Opens or creates a shared log, and locks it until it is closed. A damaged file of one group does not prevent
+     * opening. That group fails later, when it is recovered or read.
      *
      * @param disk the file system
      * @param directory the parent of the directories {@code log} and {@code groups}
-     * @param snapshots returns the snapshot store for a group's key; this store only reads it, as group 0
-     * @param options the thresholds
-     * @param helpers the executor on which housekeeping writes several groups' files concurrently; its tasks block on
-     *     the disk
-     * @throws StorageException if the journal or the summary is in use, damaged or missing
+     * @param snapshots returns the snapshot store for a group's key. The shared log only reads from it, and always
+     *     passes group ID 0
+     * @param options the size thresholds
+     * @param helpers the executor for writing several groups' files concurrently; its tasks block on the disk
+     * @throws StorageException if the journal or its snapshot is in use, damaged or missing
      */
     public static SharedLogStore open(
             Disk disk,
@@ -181,8 +179,8 @@ public final class SharedLogStore implements LogStore {
     /**
      * {@inheritDoc}
      *
-     * <p>This store also refuses writes while the records not yet covered by a summary reach twice
-     * {@link SharedLogOptions#summaryBytes}.
+     * <p>This store also refuses writes if journal compaction has fallen behind, that is, if the uncompacted records
+     * have reached twice {@link SharedLogOptions#summaryBytes}.
      */
     @Override
     public synchronized boolean makeRoom(long group, long bytes) throws StorageException {
@@ -244,9 +242,11 @@ public final class SharedLogStore implements LogStore {
     }
 
     /**
-     * Durably deletes a group's log, also if the group has failed. Housekeeping then deletes its directory.
+     * Durably deletes a group's log, even if the group has failed. The group's directory is deleted later, in the
+     * background.
      *
-     * @throws StorageException also if the journal has no room for the record, which changes nothing
+     * @throws StorageException if the journal fails, or if the disk is too full to record the deletion, in which case
+     *     nothing changes
      */
     public synchronized void drop(long group) throws StorageException {
         requireUsable();
@@ -292,7 +292,8 @@ public final class SharedLogStore implements LogStore {
     /**
      * {@inheritDoc}
      *
-     * <p>A release is not written to the journal. Opening infers it from a missing file that a snapshot covers.
+     * <p>This store does not record the call in the journal. If an entry file is missing at the next start and a
+     * snapshot covers its entries, recovery assumes that it was deleted after such a call.
      */
     @Override
     public synchronized void release(long group, long index) throws StorageException {
@@ -324,7 +325,10 @@ public final class SharedLogStore implements LogStore {
         return wal.usableBytes();
     }
 
-    /** Returns the number of syncs of the journal. Those of housekeeping are not counted. */
+    /**
+     * Returns the number of times that the journal was synced. Syncs of the groups' own files by background compaction
+     * are not counted.
+     */
     @Override
     public long syncs() {
         return wal.syncs();
@@ -347,7 +351,10 @@ public final class SharedLogStore implements LogStore {
         }
     }
 
-    /** Does the storage thread's part of housekeeping: it begins a round, or records the round's summary. */
+    /**
+     * Performs the steps of journal compaction that must run on the storage thread. It starts a compaction if one is
+     * due, or records in the journal that the compaction's snapshot has been written.
+     */
     private void advanceRound() throws StorageException {
         SharedHousekeeping.Phase phase = housekeeping.phase();
         try {

@@ -76,8 +76,8 @@ final class SnapshotView implements SnapshotStore {
     }
 
     /**
-     * A sink that fails when it is committed, as on a full disk. That fails only the snapshot, whereas an exception
-     * from {@link #create} would stop the replica.
+     * A snapshot sink that discards its data and throws the given exception on commit. It is returned when a snapshot
+     * cannot be started, so that only that snapshot fails. Throwing from {@link #create} would stop the replica.
      */
     private record FailedSink(IOException cause) implements Sink {
         @Override

@@ -16,14 +16,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Encodes and decodes a summary, which is the shared journal's snapshot. Its file has a checksum, and consists of
+ * Encodes and decodes a summary, which is a snapshot of the journal that all Raft groups share. A summary consists of
  * length-prefixed frames, so that it need not fit into one buffer. The first frame holds the format version and the
  * number of groups.
  */
 final class Summary {
     private static final int VERSION = 1;
 
-    /** The maximum size of a span, which must fit into one array. */
+    /**
+     * The maximum size of a block of entries in an entry file. A block is read as a whole, so it must fit into one
+     * array.
+     */
     private static final long MAX_SPAN_BYTES = Integer.MAX_VALUE - 8;
 
     private Summary() {}

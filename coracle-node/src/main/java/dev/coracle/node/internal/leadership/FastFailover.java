@@ -61,7 +61,7 @@ public final class FastFailover {
     private long dueNanos;
     private int campaigns;
 
-    /** The ID of the voter that campaigns first. The other voters follow in ascending order of ID, wrapping around. */
+    /** The ID at which the campaign order starts. The voters follow in ascending order of ID, wrapping around. */
     private long firstId;
 
     /**
