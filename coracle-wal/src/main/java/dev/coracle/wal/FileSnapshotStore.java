@@ -191,9 +191,9 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     /**
-     * Renames a synced temporary file to its final name, and syncs the directory. If that sync fails, the file is
-     * deleted again unless it replaced an existing snapshot. The caller sees a failure, and so would never clean up the
-     * new file.
+     * Renames a synced temporary file to its final name, and syncs the directory. If that sync fails, the rename is
+     * undone unless it replaced an existing snapshot. Otherwise a snapshot that was reported as failed would remain in
+     * the store.
      */
     private synchronized void publish(Path temporary, Path path) throws IOException {
         boolean replaces = disk.exists(path);
